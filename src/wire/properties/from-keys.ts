@@ -4,6 +4,8 @@ import { childName, propertyName, segmentsOf } from "./names.ts";
 
 /** A longer name is refused. Each item of a list repeats the names of all its parents. */
 const NAME_CHARACTERS_MAX = 1024;
+/** More is refused, since the names of a list's items can be 500 times as long as the list. */
+const ALL_NAMES_CHARACTERS_MAX = 8_000_000;
 
 /** A string, a bracket or a literal of valid JSON. Only commas, colons and blanks lie between. */
 const JSON_TOKEN = /[\s,:]*("[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}]|[^\s,:"[\]{}]+)/gy;
@@ -30,6 +32,7 @@ type Step = Property | number;
 /** As `propertiesOf`, for a caller that works in slices. The longest step checks one value. */
 export function* propertiesInSteps(entries: readonly Entry[]): Generator<Step, void> {
   const taken = new Map<string, { readonly key: string; readonly value: string }>();
+  let characters = 0;
   for (const entry of entries) {
     const refuse = (problem: string): never => {
       throw new PropertyError(`the key ${quoteBytes(entry.name)} ${problem}`);
@@ -50,6 +53,9 @@ export function* propertiesInSteps(entries: readonly Entry[]): Generator<Step, v
       }
       const { name, value } = step;
       if (name.length > NAME_CHARACTERS_MAX) refuse(tooLong);
+      characters += name.length;
+      if (characters > ALL_NAMES_CHARACTERS_MAX)
+        refuse(`brings all names to over ${ALL_NAMES_CHARACTERS_MAX} characters`);
       const other = taken.get(name);
       if (other && other.value !== value)
         refuse(`and the key ${quoteText(other.key)} both set ${quoteText(name)}`);

@@ -69,3 +69,8 @@ test("a later layer replaces a list whole, a name in any spelling, and a map by 
   const joined = overlay(layers.map((names) => names.split(" ").map((name) => ({ name }))));
   assert.equal(joined.map(({ name }) => name).join(" "), `e[404] f[X] ${layers[1]}`);
 });
+
+test("a long name before each item of a long list cannot fill the memory", () => {
+  const keys = { ["a".repeat(1000)]: JSON.stringify(Array(9000).fill(1)) };
+  assert.throws(() => linesOf(keys), /all names to over 8000000 characters/);
+});
