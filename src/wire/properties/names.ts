@@ -1,5 +1,8 @@
 /** The names of properties, as Spring Boot spells and compares them. */
 
+/** Further indexes of a name are not looked at, so that the work stays linear. */
+const INDEXES_MAX = 8;
+
 /** `cors/[/api]/max-age` becomes `cors[/api].max-age`. */
 export function propertyName(key: string): string {
   return segmentsOf(key).reduce(childName, "");
@@ -43,7 +46,9 @@ export function overlay<T extends { readonly name: string }>(
   const kept = layers.toReversed().map((layer) => {
     const own = layer.filter(({ name }) => {
       const spelled = spell(name);
-      return !replaced.has(spelled) && !replaced.has(spelled.split(/\[\d*\]/, 1)[0]!);
+      const indexes = [...spelled.matchAll(/\[\d*\]/g)].slice(0, INDEXES_MAX);
+      const isInReplaced = indexes.some(({ index }) => replaced.has(spelled.slice(0, index)));
+      return !replaced.has(spelled) && !isInReplaced;
     });
     for (const { name } of layer) replaced.add(spell(name).split(/\[0?\]/, 1)[0]!);
     return own;

@@ -74,3 +74,8 @@ test("a long name before each item of a long list cannot fill the memory", () =>
   const keys = { ["a".repeat(1000)]: JSON.stringify(Array(9000).fill(1)) };
   assert.throws(() => linesOf(keys), /all names to over 8000000 characters/);
 });
+
+test("a later layer also replaces a list in a member of a map whose name is a number", () => {
+  const [first, second] = [{ name: "codes[404].tags[0]" }, { name: "codes[404].tags[1]" }];
+  assert.deepEqual(overlay([[first, second], [first]]), [first]);
+});
