@@ -117,8 +117,13 @@ function activeProfiles(layers: readonly Layer[], chosen: readonly string[]): Se
   const choices = [named, list("spring.profiles.default"), ["default"]];
   const active = new Set(choices.find(({ length }) => length > 0));
   // The loop also visits what it adds, so groups may contain groups.
-  for (const profile of active)
-    for (const member of list(`spring.profiles.group.${profile}`)) active.add(member);
+  const groups = new Set([...active].map(listName));
+  for (const group of groups) {
+    for (const member of list(`spring.profiles.group.${group}`)) {
+      active.add(member);
+      groups.add(listName(member));
+    }
+  }
   return active;
 }
 

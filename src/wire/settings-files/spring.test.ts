@@ -119,3 +119,10 @@ test("a longer line of dashes, or one with a title, does not merge a profile in 
   for (const separator of ["#----------", "#--- test", "# --- test ---", "##---"])
     assert.match(properties(`a=1\n${separator}\n${ON}=test`), /\nline 2.* separates no documents/);
 });
+
+test("a group is read once, in however many spellings it contains itself", (t) => {
+  const parse = t.mock.method(JSON, "parse");
+  const spellings = Array.from({ length: 100 }, (_, n) => `a${"-".repeat(n)}`);
+  yaml(`spring.profiles.group.a: [${spellings.join()}]`, "a");
+  assert.ok(parse.mock.callCount() < spellings.length);
+});
