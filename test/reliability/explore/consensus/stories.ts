@@ -129,6 +129,20 @@ export const CONSENSUS_STORIES: readonly ConsensusStory[] = [
     shows: ["new leader", "replaced entry", "torn write"],
   },
   {
+    name: "grow-slow",
+    ...GROW,
+    slowDisk: 1n,
+    budget: { elections: 1, crashes: 1 },
+    shows: ["last change", "new leader", "torn write"],
+  },
+  {
+    name: "shrink-slow",
+    ...SHRINK,
+    slowDisk: 1n,
+    budget: { elections: 1, crashes: 1 },
+    shows: ["last change", "new leader", "torn write"],
+  },
+  {
     name: "elections",
     ...STEADY,
     budget: { elections: 2, crashes: 1, interruptions: 1 },
