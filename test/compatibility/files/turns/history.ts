@@ -180,7 +180,10 @@ class History {
       case "stopped": {
         this.#hash = await hashOf(client);
         client.close();
-        return assert.ok(!(await member.stop()).code, "the server failed as it stopped");
+        const { code, signal } = await member.stop();
+        // `stop` itself sends SIGKILL if the machine is slow.
+        const isOurs = signal === "SIGTERM" || signal === "SIGKILL";
+        return assert.ok(code === 0 || isOurs, `the server ended with ${code ?? signal}`);
       }
       case "killed in writes":
         this.#unanswered = [...this.#workload.update({ oneIn: 4 })];
