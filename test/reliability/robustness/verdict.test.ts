@@ -23,6 +23,12 @@ test("a member that ends before its failpoint fails the run", () => {
   assert.equal(outcomeWith(REACHED, ""), "failed");
 });
 
+test("a member's crash fails a run that has not noticed it", () => {
+  const fatal = '{"level":"fatal","msg":"stopping: the member cannot continue safely"}';
+  assert.equal(outcomeWith("PASS", `${fatal}\nPASS`), "failed");
+  assert.equal(outcomeWith("PASS", `${fatal}\n${SLOW}\nFAIL`), "failed");
+});
+
 test("a blackhole until a snapshot needs a snapshot after it", () => {
   const withLog = (log: string): string =>
     outcomeWith("raftBeforeSave=panic", `blackholeUntilSnapshot\n${log}`);

@@ -1,4 +1,5 @@
 /** Reads the verdict of one scenario from the output of `go test -v`, with the members' logs. */
+import { crashIn } from "../../compatibility/etcd-suites/crash.ts";
 
 export interface Verdict {
   /** A run is inconclusive if every check held, but it cannot count as a pass. */
@@ -20,7 +21,8 @@ const RATE = /traffic before failure injection.*"qps": (\d+)/;
 
 export function verdictOf(output: string): Verdict {
   const errors = [...output.matchAll(ERROR)].map((found) => found.slice(1).join(""));
-  const failure = errors.find((error) => error !== "" && !DISTURBANCE.test(error)) ?? gapIn(output);
+  const reported = errors.find((error) => error !== "" && !DISTURBANCE.test(error));
+  const failure = crashIn(output) ?? reported ?? gapIn(output);
   if (failure !== undefined) return { outcome: "failed", detail: failure };
   const fault = /^fault: (.*)/m.exec(output)![1]!;
   const isReached = wasReached(fault, output);

@@ -23,3 +23,11 @@ test("a member's crash fails a test that has not noticed it, but a refused start
   assert.equal(verdictOf(0, withFatal("a bug")).outcome, "failed");
   assert.equal(verdictOf(0, withFatal("discovery failed")).outcome, "passed");
 });
+
+test("so does a member's end by a signal that the framework has not sent", () => {
+  const outcomeAfter = (signal: string): string =>
+    verdictOf(0, `${STARTED}the server process ended: signal: ${signal}\n${PASSED}`).outcome;
+  assert.equal(outcomeAfter("aborted (core dumped)"), "failed");
+  assert.equal(outcomeAfter("killed"), "passed");
+  assert.equal(outcomeAfter("terminated"), "passed");
+});

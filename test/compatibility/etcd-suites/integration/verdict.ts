@@ -1,4 +1,5 @@
 /** Judges the run of one test by its exit status and the output of `go test -v`. */
+import { crashIn } from "../crash.ts";
 
 export interface Verdict {
   readonly outcome: "passed" | "failed" | "skipped";
@@ -8,17 +9,14 @@ export interface Verdict {
 
 export const FAILED_ASSERTION = "an assertion failed";
 
-/** The two exceptions are refused starts, which some tests provoke. */
-const CRASH = /"level":"(?:fatal|panic)"[^}]{0,200}"msg":"(?!discovery failed|listener failed)/;
-
 export function verdictOf(code: number, output: string): Verdict {
   const failed = (reason: string): Verdict => ({ outcome: "failed", reason });
   const panic = /^panic: .*/m.exec(output);
   if (panic !== null) return failed(panic[0]);
   if (/^--- FAIL/m.test(output)) return failed(FAILED_ASSERTION);
   if (code !== 0) return failed(`exit status ${code}`);
-  // An embedded server would take its test with it, but the other processes can hide a crash.
-  if (CRASH.test(output)) return failed("a server logged a fatal error");
+  const crash = crashIn(output);
+  if (crash !== undefined) return failed(crash);
   if (output.includes("--- SKIP")) return { outcome: "skipped", reason: "by the test itself" };
   // process.go prints this. Some tests embed etcd by themselves, and say nothing about the program.
   if (!output.includes("started a server process")) return failed("it started no server process");
