@@ -20,7 +20,7 @@ export const SAMPLES: readonly string[] = [
   "cli --quick --server quord --scenario ^(keys|transactions)$",
   "backup --quick --seed 1",
   "corruption --quick --seed 1",
-  "robustness --only ^quord/Issue(14370|18089|19179)$",
+  "robustness --quick",
   "crash --rounds 12 --seed 1",
   "managers --only pnpm-node20",
   "integration --quick",

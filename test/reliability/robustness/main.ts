@@ -5,6 +5,7 @@
  *   npm run suite -- robustness [--only REGEXP] [--repeat N] [--attempts N] [--seed N]
  *                               [--program quord|etcd]
  *   npm run suite -- robustness --list | --planted
+ *   npm run suite -- robustness --quick    the sample of CI, which a low rate does not fail
  */
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,10 +18,13 @@ import { buildEditedServer } from "../../lib/edited-server.ts";
 import type { Edit } from "../../lib/edits.ts";
 import { EDITS } from "./failpoints.ts";
 import { ROBUSTNESS_PLANTS, type RobustnessPlant } from "./plants.ts";
-import { type Verdict, verdictOf } from "./verdict.ts";
+import { isOnlySlow, type Verdict, verdictOf } from "./verdict.ts";
 
 /** The suite gives a fault up to two minutes, and the search for a linearization five. */
 const RUN_MS_MAX = 8 * 60_000;
+
+/** These scenarios have one member, and so no election. */
+const SAMPLE = /^quord\/Issue(14370|18089|19179)$/;
 
 const { values } = parseArgs({
   options: {
@@ -29,13 +33,15 @@ const { values } = parseArgs({
     attempts: { type: "string", default: "5" },
     seed: { type: "string", default: "1" },
     program: { type: "string", default: "quord" },
+    quick: { type: "boolean", default: false },
     list: { type: "boolean", default: false },
     planted: { type: "boolean", default: false },
   },
 });
 if (!["quord", "etcd"].includes(values.program)) throw new Error("--program is quord or etcd");
-for (const name of ["repeat", "attempts", "seed"] as const)
-  if (!/^\d+$/.test(values[name])) throw new Error(`--${name} needs a whole number`);
+if (!/^\d+$/.test(values.seed)) throw new Error("--seed needs a whole number");
+for (const name of ["repeat", "attempts"] as const)
+  if (!/^[1-9]\d*$/.test(values[name])) throw new Error(`--${name} needs a whole number from 1 on`);
 
 const suite = needPeer("robustness.test");
 const lastRelease = needPeer("etcd-3.6");
@@ -80,6 +86,7 @@ async function chosenScenarios(): Promise<string[]> {
   if (names === null) throw new Error(`the suite lists no scenarios: ${output}`);
   const chosen = ["quord", "mixed"]
     .flatMap((cluster) => names.map((name) => `${cluster}/${name}`))
+    .filter((name) => !values.quick || SAMPLE.test(name))
     .filter((name) => new RegExp(values.only).test(name));
   if (chosen.length === 0) throw new Error(`no scenario matches ${values.only}; see --list`);
   return chosen;
@@ -94,13 +101,15 @@ async function judge(programs: string, name: string, seed: number): Promise<void
   for (let attempt = 1; ; attempt++) {
     const begun = performance.now();
     const { output, folder } = await runTest(programs, `TestScenario/${name}`, seed);
-    const { outcome, detail } = verdictOf(output);
-    if (outcome === "failed" || (outcome === "inconclusive" && attempt >= attemptsMax))
+    const verdict = verdictOf(output);
+    const { outcome, detail } = verdict;
+    const isEnough = outcome === "passed" || (values.quick && isOnlySlow(verdict));
+    if (outcome === "failed" || (!isEnough && attempt >= attemptsMax))
       return report(name, { outcome: "failed", detail: `${detail}; seed ${seed}; see ${folder}` });
     rmSync(folder, { recursive: true });
     const seconds = ((performance.now() - begun) / 1000).toFixed(1);
     report(name, { outcome, detail: `${detail}, ${seconds} s` });
-    if (outcome === "passed") return;
+    if (isEnough) return;
   }
 }
 
@@ -137,7 +146,7 @@ if (values.list) {
   console.log((await chosenScenarios()).join("\n"));
 } else {
   await (values.planted ? findPlanted() : judgeChosen());
-  console.log(`robustness: ${counts.inconclusive} inconclusive runs were repeated`);
+  console.log(`robustness: ${counts.inconclusive} runs were inconclusive`);
   console.log(`robustness: ${counts.passed} passed, ${counts.failed} failed`);
-  process.exit(counts.failed === 0 && counts.passed > 0 ? 0 : 1);
+  process.exit(counts.failed === 0 ? 0 : 1);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { verdictOf } from "./verdict.ts";
+import { isOnlySlow, verdictOf } from "./verdict.ts";
 
 const REACHED = "failpoint reached: raftBeforeSave=panic";
 const SLOW = "    traffic.go:1: Requiring minimal 100 qps";
@@ -40,6 +40,13 @@ test("a low rate is no pass, and hides no other error", () => {
   assert.equal(outcomeWith("PASS", `${SLOW}\nFAIL`), "inconclusive");
   assert.equal(outcomeWith("PASS", `${SLOW}\n    main_test.go:1: hash mismatch\nFAIL`), "failed");
   assert.equal(outcomeWith("PASS", "FAIL"), "failed");
+});
+
+test("the sample accepts a slow run only with its fault and all validations", () => {
+  const slow = PASSED.replace("PASS", `${SLOW}\nFAIL`);
+  assert.ok(isOnlySlow(verdictOf(slow)));
+  assert.ok(!isOnlySlow(verdictOf(slow.replace("=panic", "=sleep"))));
+  assert.ok(!isOnlySlow(verdictOf(slow.replace("Linearization success", ""))));
 });
 
 test("a run fails if the suite has left out a validation or a member's WAL", () => {

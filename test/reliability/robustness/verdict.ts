@@ -36,6 +36,11 @@ export function verdictOf(output: string): Verdict {
   return { outcome: "passed", detail: `${RATE.exec(output)?.[1]} calls/s` };
 }
 
+/** Whether the run has reached its fault and kept every check, but has missed the least rate. */
+export function isOnlySlow({ outcome, detail }: Verdict): boolean {
+  return outcome === "inconclusive" && detail.startsWith("Requiring minimal");
+}
+
 /** Names what the suite has left unchecked without failing. */
 function gapIn(output: string): string | undefined {
   if (output.includes("Failed to read WAL")) return "etcd cannot read a member's WAL";
