@@ -103,6 +103,8 @@ try {
   buildAll(chosen);
 } catch (error) {
   process.stdout.write(`interop: ${(error as Error).message}\n`);
+  // Programs of an earlier build may remain, and would pass for new ones.
+  process.exitCode = 1;
 }
 const missing = chosen.map(([program]) => program).filter((name) => peer(name) === undefined);
 if (missing.length > 0) {
