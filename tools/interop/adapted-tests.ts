@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { interopBin } from "../../test/lib/binaries.ts";
-import { applyEdits, type Edit } from "../../test/lib/edits.ts";
+import { applyEdits, type Edit } from "../../test/lib/editing/edits.ts";
 
 export const SUITE = "go.etcd.io/etcd/tests/v3";
 

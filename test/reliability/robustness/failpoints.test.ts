@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../lib/binaries.ts";
-import { applyEdits } from "../../lib/edits.ts";
+import { applyEdits } from "../../lib/editing/edits.ts";
 import { EDITS } from "./failpoints.ts";
 import { ROBUSTNESS_PLANTS } from "./plants.ts";
 

@@ -1,8 +1,8 @@
 /**
- * The places in quord that correspond to etcd's failpoints. They are edits that only the test bundle
- * gets, and they call `gofail.ts`. A failpoint that is not set adds no turn and no `await`.
+ * The places in quord that correspond to etcd's failpoints. They are edits that only the test
+ * bundle gets, and they call `gofail.ts`. A failpoint that is not set adds no turn and no `await`.
  */
-import type { Edit } from "../../lib/edits.ts";
+import type { Edit } from "../../lib/editing/edits.ts";
 
 interface Failpoint {
   readonly name: string;

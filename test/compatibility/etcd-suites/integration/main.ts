@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { INTEGRATION_PACKAGES } from "../../../../tools/interop/integration/adaptation.ts";
 import { moduleFolder, needPeer, serverProgram } from "../../../lib/binaries.ts";
-import { buildEditedServer } from "../../../lib/edited-server.ts";
+import { buildEditedServer } from "../../../lib/editing/edited-server.ts";
 import { dropDir, freshDir } from "../../../lib/processes.ts";
 import { EXCLUSIONS } from "../exclusions.ts";
 import { runIsolated } from "../run.ts";

@@ -3,10 +3,10 @@ import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
-import { BUNDLE } from "../../tools/bundle-options.ts";
-import { ROOT } from "./binaries.ts";
+import { BUNDLE } from "../../../tools/bundle-options.ts";
+import { ROOT } from "../binaries.ts";
 import { applyEdits, type Edit } from "./edits.ts";
-import { freshDir } from "./processes.ts";
+import { freshDir } from "../processes.ts";
 
 /**
  * Resolves with a folder that holds the server and the tools under etcd's names. The files of
