@@ -12,6 +12,8 @@ const STORED = {
   range_end: btoa("/registry/configmaps/kube-public0"),
 };
 const WRITERS = 8;
+/** Each object nearly fills a leaf. Sparse leaves would be repacked, which removes flaws, too. */
+const TEXT_BYTES = 3300;
 
 interface ConfigMap {
   readonly metadata: { readonly name: string; readonly resourceVersion: string };
@@ -23,7 +25,7 @@ interface Stored {
 }
 
 /**
- * Long-lived ConfigMaps of 2 to 6 KB. Random ones change, so that a compaction deletes
+ * Long-lived ConfigMaps. Random ones change, so that a compaction deletes
  * from pages all over the database file. Every write must succeed, so the state is known exactly.
  */
 export class ConfigMaps {
@@ -93,7 +95,7 @@ export class ConfigMaps {
       this.#expectedEvents.push(`DELETED ${name}`);
       return;
     }
-    const text = `${name} after ${old?.revision}`.padEnd(randomInt(2000, 6000), ".");
+    const text = `${name} after ${old?.revision}`.padEnd(TEXT_BYTES, ".");
     const object = { metadata: { name, resourceVersion: old?.revision }, data: { text } };
     const [method, path, type] =
       old === undefined ? ["POST", PATH, "ADDED"] : ["PUT", `${PATH}/${name}`, "MODIFIED"];

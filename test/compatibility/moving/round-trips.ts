@@ -15,12 +15,12 @@ import { Kubernetes } from "./kubernetes.ts";
 import { Shell } from "./shell.ts";
 
 const ROUND_TRIPS = 3;
-const OBJECTS = 4000;
+const OBJECTS = 3000;
 /**
- * The share of the objects that change before each of a program's ten compactions. The last two
- * merge branch pages, which is where 1.1.0 left flaws, and the next program finds these pages fresh.
+ * The share of the objects that change before each of a program's ten compactions. The last one
+ * merges branch pages, which is where 1.1.0 left flaws.
  */
-const CHANGED_SHARES: readonly number[] = [...Array(8).fill(0.01), 0.35, 0.45];
+const CHANGED_SHARES: readonly number[] = [...Array(9).fill(0.01), 0.6];
 
 export async function moveInRoundTrips(): Promise<void> {
   const shell = new Shell();
