@@ -10,13 +10,13 @@ shop:
       filters:
         - StripPrefix=1
         - name: Retry
-          args: {retries: 3, statuses: [502, 503]}
+          args: { retries: 3, statuses: [502, 503] }
     - id: 12345678901234567890
   grid: [[1, 2], [3]]
   cors:
     "[/api/**]":
       allowed-origins: "*"
-  pages: {404: missing.html, 500: sorry.html}
+  pages: { 404: missing.html, 500: sorry.html }
   no-hosts: []
   password:
   token: ~
