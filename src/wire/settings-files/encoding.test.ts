@@ -14,7 +14,10 @@ test("a file in GBK is told its flag, and is then read in each format", () => {
     ["a.toml", `a="${GBK}"`],
     ...["a.env", "a.ini", "a.properties", ""].map((other) => [other, `a=${GBK}\n`] as const),
   ] as const) {
-    assert.throws(() => read({ name }, bytesOf(text)), /--encoding=gbk$/);
+    assert.throws(
+      () => read({ name }, bytesOf(text)),
+      name ? /--encoding=gbk$/ : /--encoding=gbk; /,
+    );
     assert.deepEqual(read({ name, encoding: "gbk" }, bytesOf(text)), ["a=上海乗"]);
   }
 });
@@ -25,7 +28,7 @@ test("the encoding that a refusal suggests fits the file", () => {
     ["utf-16le", Buffer.from("A=Größe €", "utf16le")],
     ["utf-16be", Buffer.from("A=Größe €", "utf16le").swap16()],
   ] as const) {
-    assert.throws(() => read({}, file), new RegExp(`--encoding=${encoding}$`));
+    assert.throws(() => read({}, file), new RegExp(`--encoding=${encoding}; .*=properties$`));
     assert.deepEqual(read({ encoding }, file), ["A=Größe €"]);
   }
 });

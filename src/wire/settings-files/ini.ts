@@ -3,7 +3,14 @@
  * around a value as PHP, git and Windows do. Where readers differ in what belongs to a value, it
  * keeps the whole text, and warns with the option that decides.
  */
-import type { ImportOptions, Member, Source, Tree, Warn } from "../key-files/index.ts";
+import {
+  type ImportOptions,
+  KeyFileError,
+  type Member,
+  type Source,
+  type Tree,
+  type Warn,
+} from "../key-files/index.ts";
 
 /** Each key repeats its section, so a long one would make the work grow faster than the file. */
 const SECTION_LENGTH_MAX = 1000;
@@ -46,9 +53,7 @@ export function readIni(source: Source, options: ImportOptions, warn?: Warn): Tr
         source.fail(at, `the name of a section may have ${SECTION_LENGTH_MAX} characters`);
       folder = `${section}/`;
     } else if (DIRECTIVE.test(text)) {
-      const advice = "add --skip-directives to import the rest of the file";
-      if (!options.skipsDirectives)
-        source.fail(at, `the directive ${DIRECTIVE.exec(text)![0]} is not followed: ${advice}`);
+      if (!options.skipsDirectives) refuseDirective(source, { text, at }, options);
     } else if (SWITCH.test(text)) add(text, "");
     else if (text !== "") {
       const cut = SEPARATOR.exec(text)?.index ?? text.indexOf(":");
@@ -62,6 +67,22 @@ export function readIni(source: Source, options: ImportOptions, warn?: Warn): Tr
     }
   }
   return { kind: "map", at: 0, members: withoutRepeats(source, members, options) };
+}
+
+/** Also names what the rest of the file needs, since a `my.cnf` often repeats names, too. */
+function refuseDirective(
+  source: Source,
+  { text, at }: Pick<Line, "text" | "at">,
+  options: ImportOptions,
+): never {
+  let advice = "add --skip-directives to import the rest of the file";
+  try {
+    readIni(source, { ...options, skipsDirectives: true });
+  } catch (error) {
+    if (!(error instanceof KeyFileError)) throw error;
+    advice += `; also, ${error.message}`;
+  }
+  source.fail(at, `the directive ${DIRECTIVE.exec(text)![0]} is not followed: ${advice}`);
 }
 
 /** Ends the error about a line that has no separator. */

@@ -121,3 +121,8 @@ test("profiles are refused where they would have no effect", () => {
   assert.throws(() => read({ profiles: ["a"] }, "a=1"), /--profile is for .* --format=properties/);
   assert.throws(() => read({ profiles: ["a"], document: 1 }, "a: 1"), /give one of them/);
 });
+
+test("one refusal names both flags for a file with a directive and a repeated name", () => {
+  const file = "[mysqld]\nbinlog-do-db=a\nbinlog-do-db=b\n!includedir conf.d\n";
+  assert.throws(() => read({ name: "my.cnf" }, file), /--skip-directives.*line 3.*--repeated/);
+});

@@ -50,13 +50,14 @@ export function readSettingsFile(
 ): SettingsFile {
   refuseBinary(file);
   const bytes = options.encoding ? transcode(file, options.encoding, warn) : file;
+  let format: ImportFormat | undefined;
   try {
-    const format =
-      options.format ?? formatOfDump(bytes) ?? formatOfFileName(options.name ?? "", bytes);
+    format = options.format ?? formatOfDump(bytes) ?? formatOfFileName(options.name ?? "", bytes);
     return format ? readAs(format, bytes, options, warn) : readByGuess(bytes, options, warn);
   } catch (error) {
-    if (error instanceof EncodingError)
-      error.message += `: name its encoding, as in --encoding=${error.example}`;
+    if (!(error instanceof EncodingError)) throw error;
+    error.message += `: name its encoding, as in --encoding=${error.example}`;
+    if (format === undefined) error.message += "; for a file of Java, add --format=properties";
     throw error;
   }
 }
