@@ -162,7 +162,8 @@ function isInLatin1(bytes: Uint8Array): boolean {
  * signs or `Ð`, unlike a list of letters such as `ÄäÖö`.
  */
 function mayBeLatin1(line: string): boolean {
-  const isMixed = (run: string): boolean => /[À-ÿ]/.test(run) && /[¡-¿×Ð]/.test(run);
+  const isMixed = (run: string): boolean =>
+    /[\xc0-\xff]/.test(run) && /[\xa1-\xbf\xd0\xd7]/.test(run);
   return !/[\x80-\x9f]/.test(line) && !line.match(CHINESE_RUN)?.some(isMixed);
 }
 
