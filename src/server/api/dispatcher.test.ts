@@ -9,7 +9,7 @@ import { METHODS } from "./methods.ts";
 import { FakeCall } from "./testkit.ts";
 
 /** Authentication is off. */
-const authorizer = { prepare: () => undefined, refusal: () => undefined };
+const authorizer = { prepare: () => undefined, refusal: () => undefined, keepToken: () => {} };
 const connections = { noteCall: () => {} };
 
 /** The parts of the context that the dispatcher itself uses. A request that reaches a handler fails. */
@@ -97,7 +97,11 @@ test("unary calls, streams and the requests made for a lock all carry their call
   };
   const context = {
     member,
-    authorizer: { ...authorizer, identify: (caller: Caller) => keep({ caller }) },
+    authorizer: {
+      keepToken: () => {},
+      ...authorizer,
+      identify: (caller: Caller) => keep({ caller }),
+    },
     connections,
     watches: { serve: keep },
     recipeCalls: new RecipeCalls(),
