@@ -22,6 +22,7 @@ const FOLDER = join(ROOT, "../shared/cases");
 const SAMPLE: Readonly<Record<string, readonly string[]>> = {
   ".": ["completion-name"],
   agent: ["imported-list-in-template"],
+  applications: ["profiles-of-properties-are-merged"],
   backup: ["guide-and-package-directory"],
   certificates: ["two-revocation-lists"],
   client: ["delete-prefix-with-bound"],
