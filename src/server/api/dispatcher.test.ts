@@ -97,11 +97,7 @@ test("unary calls, streams and the requests made for a lock all carry their call
   };
   const context = {
     member,
-    authorizer: {
-      keepToken: () => {},
-      ...authorizer,
-      identify: (caller: Caller) => keep({ caller }),
-    },
+    authorizer: { ...authorizer, identify: (caller: Caller) => keep({ caller }) },
     connections,
     watches: { serve: keep },
     recipeCalls: new RecipeCalls(),
