@@ -28,7 +28,7 @@ test("a dry run fails with the cause, and shows no namespace", async (t) => {
       [`import - --prefix=${prefix}`, "workers: 9", /^0 Dry run: [^\n]*\n$/],
       [`import - --prefix=${prefix}`, "workers: nine", /^1 .*would be refused: .*p, schema/s],
       [`import - --prefix=${prefix} --prune`, "a: 1", /^1 .*p, maxDelete/s],
-      [`import - --prefix=${prefix}`, `a: ${"x".repeat(10_000)}`, /^1 .*large.*without --prune/s],
+      [`import - --prefix=${prefix}`, `a: ${"x".repeat(10_000)}`, /^1 .*--in-parts.*too large/s],
       [`rollback ${prefix} --prefix --to=${to}`, "", /^1 .*would be refused: .*p, schema/s],
     ] as const) {
       const words = [`--endpoints=${server.endpoint}`, ...PATIENT, ...line.split(" "), "--dry-run"];

@@ -220,7 +220,9 @@ test("an import is undone in parts under maxDelete and a schema, also without a 
     for (const flag of ["--yes", "--dry-run"])
       assert.match(await said(`${line} ${flag}`), /^1 .*maxDelete.*--in-parts/s);
     const pruning = [...access, "import", "-", "--prefix=shop/", "--prune"];
-    assert.match((await runCtl(pruning, { stdin: "a: 1" })).err, /maxDelete.*without --prune/);
+    assert.match((await runCtl(pruning, { stdin: "a: 1" })).err, /maxDelete.*add --in-parts/);
+    const advised = await runCtl([...pruning, "--in-parts", "--dry-run"], { stdin: "a: 1" });
+    assert.equal(advised.status, 0, advised.err);
     assert.match(await said(`${line} --in-parts --dry-run`), /^0 /);
     assert.match(await said(`${line} --in-parts --yes`), /^0 .*1 added, 1 changed, 28 deleted/s);
     assert.deepEqual(await contents("shop/"), ["000=8", "001=8"]);
