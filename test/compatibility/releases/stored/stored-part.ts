@@ -24,7 +24,7 @@ export function storedPart({ write, read, ...part }: Stored): Part {
       const use = async (build: Build, work: Stored["read"]): Promise<Results> => {
         await using fixture = new Fixture(build, dir);
         await work(fixture, before);
-        return fixture.results;
+        return withoutFileSizes(fixture.results);
       };
       await use(before, write);
       // `cp` keeps modes and times, and the holes of the log's preallocated files.
@@ -37,4 +37,9 @@ export function storedPart({ write, read, ...part }: Stored): Part {
       return results;
     },
   };
+}
+
+/** A start writes, too, so the size of the file varies by a page with the timing of commits. */
+function withoutFileSizes(results: Results): Results {
+  return new Map([...results].filter(([name]) => !/usage -w json \.file \.\w*bytes$/.test(name)));
 }
