@@ -13,7 +13,18 @@ import { INTEGRATION, INTEGRATION_PACKAGES } from "./interop/integration/adaptat
 
 const BUILD = ["build", "-buildvcs=false"];
 const BUILD_TESTS = ["test", "-c", "-buildvcs=false"];
-const ROBUSTNESS: Adaptation = { added: "robustness", edits: [] };
+const ROBUSTNESS: Adaptation = {
+  added: "robustness",
+  edits: [
+    // Another request's delete of the same key does not show that a failed transaction was stored.
+    // See "The search for an order" in docs/internals/robustness.md.
+    {
+      file: "robustness/validate/patch_history.go",
+      find: /delArgs\[kv\]\s+if !ok/,
+      replace: "$& || arg.clientCount != 1",
+    },
+  ],
+};
 
 /** A program, the folder of its Go module, and the arguments of `go` that build it. */
 type Program = readonly [name: string, module: string, args: readonly string[], tests?: Adaptation];
