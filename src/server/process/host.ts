@@ -53,7 +53,8 @@ export function machinePrefetch(): PrefetchOptions {
     // `process.availableMemory` would count the cgroup's cached pages as used.
     roomBytes: () => Math.min(freemem(), cgroupLimitBytes() - heldBytes()),
     threads: Math.ceil(poolThreads(process.env) / 3),
-    now: () => performance.now(),
+    // The global `performance` is a getter, which would cost as much as the clock does.
+    now: performance.now.bind(performance),
     // Only a Linux that has this file counts what a process reads from disks.
     ...(existsSync("/proc/self/io") && { diskReads: () => process.resourceUsage().fsRead }),
   };

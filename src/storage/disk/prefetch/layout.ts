@@ -36,16 +36,9 @@ export class Layout {
     this.#buckets.push(Uint32Array.from(leaves));
   }
 
-  /** The numbers of the blocks of this size in which a branch or a leaf begins. */
-  usedBlocks(blockBytes: number): number[] {
-    const pages = blockBytes / this.#pageSize;
-    const blocks: number[] = [];
-    for (let page = this.#starts.indexOf(START.found); page >= 0; ) {
-      const block = Math.floor(page / pages);
-      blocks.push(block);
-      page = this.#starts.indexOf(START.found, (block + 1) * pages);
-    }
-    return blocks;
+  /** All leaves, about as a start reads them: by key, and the records after the smaller buckets. */
+  *leaves(): Generator<number> {
+    for (const leaves of this.#buckets.toSorted((a, b) => a.length - b.length)) yield* leaves;
   }
 
   /**

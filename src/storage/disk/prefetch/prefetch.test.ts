@@ -173,6 +173,20 @@ for (const fault of ["fails", "hangs"]) {
   });
 }
 
+test("a start does not wait for the blocks of a file that fits, nor report a late failure", async () => {
+  const [counted, disk] = [new Disk(used), new Disk(used)];
+  let reads = 0;
+  counted.onPrefetch = async () => void reads++;
+  await start(counted);
+  const lastBlock = Promise.withResolvers<void>();
+  disk.onPrefetch = async () => (--reads === 0 ? lastBlock.promise : undefined);
+  const { verdict, errors } = await start(disk);
+  assert.deepEqual([verdict, disk.running.now], [plain.verdict, 1]);
+  lastBlock.reject(new Error("the file is closed"));
+  await new Promise(setImmediate);
+  assert.deepEqual(errors, []);
+});
+
 const FIRST_CHILD_AT = 24;
 const DAMAGES: Record<string, (branch: Buffer) => unknown> = {
   "a cycle": (branch) => branch.writeUInt32LE(root, FIRST_CHILD_AT),

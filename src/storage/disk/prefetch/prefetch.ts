@@ -1,8 +1,9 @@
 /**
  * Prefetching for work that reads a whole page file in the order of its keys, as a start does.
  * After updates and compactions, the leaves lie all over the file, and each takes a request to the
- * disk. So if the work's reads are slow, it pauses while `prefetcher.ts` fills the system's cache.
- * For a file that is in that cache already, nothing more is read.
+ * disk. So if the work's reads are slow, `prefetcher.ts` fills the system's cache. A file that fits
+ * is read while the work goes on. For a larger one, or one that only seemed to fit, the work pauses
+ * for each window. For a file that is in that cache already, nothing more is read.
  *
  * The result of the work does not depend on any of this:
  *
@@ -46,6 +47,7 @@ export function* prefetching<T>(
 ): Slices<T> {
   if (db.sizeInPages * db.pageSize < DATABASE_BYTES_MIN) return yield* work;
   let prefetcher: Prefetcher | undefined;
+  let state: "timing" | "prefetching" | "ended" = "timing";
   let score = 0;
   let slowPage = 0;
   let diskReads = options.diskReads?.();
@@ -54,23 +56,39 @@ export function* prefetching<T>(
     if (isSlow) slowPage = Math.floor(offset / db.pageSize);
     score = Math.max(0, score + (isSlow ? SCORE.slow : SCORE.fast));
   };
+  const onLoaded = (): void => {
+    if (state === "prefetching") state = "timing";
+    score = 0;
+    diskReads = options.diskReads?.();
+  };
   const giveUp = (error: unknown): void => {
-    file.timeReads(undefined);
-    options.onError?.(error);
+    if (state !== "ended") options.onError?.(error);
+    state = "ended";
+  };
+  /** Resolves when the work may go on. */
+  const prefetch = async (): Promise<void> => {
+    state = "prefetching";
+    if (prefetcher === undefined) {
+      prefetcher = new Prefetcher(file, db, options);
+      await prefetcher.readLayout();
+      if (prefetcher.fits) return void prefetcher.readAll().then(onLoaded, giveUp);
+    }
+    await prefetcher.readWindow(slowPage);
+    onLoaded();
   };
   file.timeReads({ now: options.now, onRead });
   try {
     for (let step = work.next(); ; step = work.next()) {
       if (step.done === true) return step.value;
       yield step.value;
-      if (score < SCORE.due) continue;
+      if (state !== "timing" || score < SCORE.due) continue;
       score = 0;
       if (diskReads !== undefined && diskReads === options.diskReads?.()) continue;
-      prefetcher ??= new Prefetcher(file, db, options);
-      yield new RunningLoad(slowPage, prefetcher.run(slowPage).catch(giveUp));
-      diskReads = options.diskReads?.();
+      yield new RunningLoad(slowPage, prefetch().catch(giveUp));
     }
   } finally {
+    state = "ended";
+    prefetcher?.stop();
     file.timeReads(undefined);
   }
 }

@@ -3,11 +3,11 @@ import { after } from "../../../common/timers/index.ts";
 import { pageOverflow } from "../../bolt/index.ts";
 import type { PageFile } from "../page-file.ts";
 
-export const READ_BYTES_MAX = 1024 * 1024;
+const READ_BYTES_MAX = 1024 * 1024;
 /** A read that takes longer fails. It may hang on a free page, which the work does not need. */
 export const READ_MS_MAX = 10_000;
 
-interface Span {
+export interface Span {
   readonly offset: number;
   length: number;
 }
@@ -32,9 +32,8 @@ export class RawReads {
     return length === pageSize ? first : this.#read({ offset, length });
   }
 
-  /** Brings blocks into the system's cache, in the order of the file, several at a time. */
-  async load(blocks: Iterable<number>, blockBytes: number): Promise<void> {
-    const spans = spansOf(blocks, blockBytes);
+  /** Brings spans into the system's cache, several at a time. */
+  async load(spans: Generator<Span>): Promise<void> {
     // The loops share one generator, so the first that fails ends the others.
     const readAll = async (): Promise<void> => {
       for (const span of spans) await this.#read(span);
@@ -57,7 +56,7 @@ export class RawReads {
 }
 
 /** Sorts blocks, and joins adjacent ones. */
-function* spansOf(blocks: Iterable<number>, blockBytes: number): Generator<Span> {
+export function* spansOf(blocks: Iterable<number>, blockBytes: number): Generator<Span> {
   const spans: Span[] = [];
   for (const block of Uint32Array.from(blocks).toSorted()) {
     const offset = block * blockBytes;
