@@ -65,11 +65,14 @@ export const USED_STORE: Plan = {
   valueBytes: 4000,
 };
 
-/** Ageing takes most of the time, and a few compactions already scatter the leaves. */
+/**
+ * Ageing takes most of the time, and a few compactions already scatter the leaves. After these, the
+ * file has 2 GiB, or four fifths of its final size.
+ */
 export const LARGE_USED_STORE: Plan = {
   ...USED_STORE,
   loads: ["cold-directory"],
-  fileMib: 2048,
+  fileMib: 2520,
   compactions: 4,
   agedBy: "quord",
 };
