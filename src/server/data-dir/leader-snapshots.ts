@@ -42,6 +42,7 @@ export class LeaderSnapshots implements ReceivedPort {
     const prefetch = host.prefetch && {
       ...host.prefetch,
       threads: Math.ceil(host.prefetch.threads / 4),
+      isServing: true,
     };
     try {
       const { db, state } = await readingPages(

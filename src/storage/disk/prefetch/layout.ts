@@ -36,11 +36,6 @@ export class Layout {
     this.#buckets.push(Uint32Array.from(leaves));
   }
 
-  /** All leaves, about as a start reads them: by key, and the records after the smaller buckets. */
-  *leaves(): Generator<number> {
-    for (const leaves of this.#buckets.toSorted((a, b) => a.length - b.length)) yield* leaves;
-  }
-
   /**
    * The blocks of the leaves from `leaf` on, in the order of their keys, that take about `bytesMax`
    * of the system's cache. No leaf is in two windows. Empty if `leaf` is no leaf of a bucket.

@@ -94,7 +94,10 @@ async function usedFile(): Promise<{ used: Buffer; root: number }> {
 }
 
 /** Reads the file as a start does. The verdict is the hash of the keys, or the error. */
-async function start(disk: Disk, { isPlain = false, roomBytes = disk.cacheBytes } = {}) {
+async function start(
+  disk: Disk,
+  { isPlain = false, isServing = false, roomBytes = disk.cacheBytes } = {},
+) {
   const file = await PageFile.open("/db", { io: disk });
   const db = await file.openDb();
   const store = new Store({ key: db.bucket("key"), meta: db.bucket("meta") });
@@ -102,6 +105,7 @@ async function start(disk: Disk, { isPlain = false, roomBytes = disk.cacheBytes 
   const errors: string[] = [];
   const options = {
     threads: THREADS,
+    isServing,
     roomBytes: () => roomBytes,
     now: () => disk.clockMs,
     diskReads: () => disk.misses.blocking + disk.misses.inThreads,
@@ -185,6 +189,15 @@ test("a start does not wait for the blocks of a file that fits, nor report a lat
   lastBlock.reject(new Error("the file is closed"));
   await new Promise(setImmediate);
   assert.deepEqual(errors, []);
+});
+
+test("a member that serves does not block on a slow disk while the blocks arrive", async () => {
+  const slow = new Disk(used);
+  slow.onPrefetch = async () => {
+    for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
+  };
+  const { blocking } = await start(new Disk(used), { isServing: true });
+  assert.equal((await start(slow, { isServing: true })).blocking, blocking);
 });
 
 const FIRST_CHILD_AT = 24;

@@ -9,7 +9,8 @@
  *
  * 1. No prefetched byte reaches the work, the page cache or the checksums. The work reads and
  *    checks each page itself.
- * 2. Damage, a failed read and a read that hangs only end the prefetching.
+ * 2. Damage, a failed read and a read that hangs only end the prefetching. To a member's monitor
+ *    of the disk, though, that read counts like any other call that hangs.
  */
 import type { Slices } from "../../../common/base/index.ts";
 import type { Db } from "../../bolt/index.ts";
@@ -35,6 +36,8 @@ export interface PrefetchOptions extends PrefetchLimits {
    * slow processor can pass for a disk, which costs up to two needless passes over the cached file.
    */
   readonly diskReads?: () => number;
+  /** Makes the work pause for a file that fits, too, since its blocking reads would delay requests. */
+  readonly isServing?: boolean;
   /** Called if prefetching has ended early. */
   readonly onError?: (error: unknown) => void;
 }
@@ -71,7 +74,10 @@ export function* prefetching<T>(
     if (prefetcher === undefined) {
       prefetcher = new Prefetcher(file, db, options);
       await prefetcher.readLayout();
-      if (prefetcher.fits) return void prefetcher.readAll().then(onLoaded, giveUp);
+      if (prefetcher.fits) {
+        const loaded = prefetcher.readAll().then(onLoaded, giveUp);
+        return options.isServing ? loaded : undefined;
+      }
     }
     await prefetcher.readWindow(slowPage);
     onLoaded();

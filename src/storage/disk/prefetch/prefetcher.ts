@@ -17,6 +17,12 @@ export interface PrefetchLimits {
   readonly roomBytes: () => number;
 }
 
+/** The pages of one level of a tree, and the blocks in which they begin, in the order of the keys. */
+interface Level {
+  readonly pages: number[];
+  readonly blocks: Set<number>;
+}
+
 /**
  * Brings the pages of a commit into the system's cache. `readLayout` comes first, and no two calls
  * may overlap. Each rejects at damage, and if a read fails or hangs.
@@ -31,6 +37,8 @@ export class Prefetcher {
   readonly #layout: Layout;
   /** The blocks that were read of a file that fits. */
   readonly #loaded = new Set<number>();
+  /** The blocks of each bucket's leaves. */
+  readonly #buckets: number[][] = [];
   #isStopped = false;
 
   constructor(file: PageFile, db: Db, limits: PrefetchLimits) {
@@ -46,16 +54,21 @@ export class Prefetcher {
     const metas = (await this.#file.readMetas()).filter((meta) => typeof meta !== "string");
     const meta = metas.find(({ txid }) => txid === this.#txid);
     if (meta === undefined) throw new Error("another process writes to the file");
-    for await (const leaf of this.#pages(await this.#leavesBelow(meta.root))) {
+    const top = await this.#leavesBelow(meta.root);
+    for await (const leaf of this.#pages(top.pages)) {
       for (const root of bucketRootPages(leaf)) {
-        this.#layout.addBucket(await this.#leavesBelow(root));
+        const { pages, blocks } = await this.#leavesBelow(root);
+        this.#layout.addBucket(pages);
+        this.#buckets.push([...blocks]);
       }
     }
   }
 
   /** Reads the file once, in large blocks, in the order in which its leaves first need them. */
   readAll(): Promise<void> {
-    return this.#reads.load(this.#newBlocksOf(this.#layout.leaves()));
+    // A start reads the records after most of the smaller buckets.
+    const blocks = this.#buckets.toSorted((a, b) => a.length - b.length).flat();
+    return this.#reads.load(this.#unread(blocks));
   }
 
   /** Reads the leaves that come next, for work that has reached `page`. */
@@ -70,15 +83,16 @@ export class Prefetcher {
   }
 
   /** Reads a tree level by level. All its leaves have one depth, so only the first is read. */
-  async #leavesBelow(root: number): Promise<number[]> {
+  async #leavesBelow(root: number): Promise<Level> {
     this.#layout.add(root);
-    let level = [root];
-    while (level.length > 0 && !isLeafPage(await this.#reads.page(level[0]!))) {
-      const below: number[] = [];
-      for await (const branch of this.#pages(level)) {
+    let level: Level = { pages: [root], blocks: new Set() };
+    while (level.pages.length > 0 && !isLeafPage(await this.#reads.page(level.pages[0]!))) {
+      const below: Level = { pages: [], blocks: new Set() };
+      for await (const branch of this.#pages(level.pages)) {
         for (const child of childPages(branch)) {
           this.#layout.add(child);
-          below.push(child);
+          below.pages.push(child);
+          below.blocks.add(this.#blockOf(child));
         }
       }
       level = below;
@@ -91,16 +105,20 @@ export class Prefetcher {
     const { pageSize } = this.#file;
     for (let at = 0; at < pages.length; at += BRANCHES_AT_ONCE) {
       const some = pages.slice(at, at + BRANCHES_AT_ONCE);
+      const blocks = some.map((page) => this.#blockOf(page));
       // With small values, a read for each branch would cost as much as the whole file does.
-      await this.#reads.load(this.fits ? this.#newBlocksOf(some) : spansOf(some, pageSize));
+      await this.#reads.load(this.fits ? this.#unread(blocks) : spansOf(some, pageSize));
       for (const page of some) yield this.#reads.page(page);
     }
   }
 
-  *#newBlocksOf(pages: Iterable<number>): Generator<Span> {
-    for (const page of pages) {
+  #blockOf(page: number): number {
+    return Math.floor((page * this.#file.pageSize) / BLOCK_BYTES);
+  }
+
+  *#unread(blocks: readonly number[]): Generator<Span> {
+    for (const block of blocks) {
       if (this.#isStopped) return;
-      const block = Math.floor((page * this.#file.pageSize) / BLOCK_BYTES);
       if (this.#loaded.has(block)) continue;
       this.#loaded.add(block);
       yield { offset: block * BLOCK_BYTES, length: BLOCK_BYTES };
