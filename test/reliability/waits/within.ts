@@ -119,6 +119,14 @@ test("a peer's certificate passes by its living name, while its other names hang
   over.abort();
 });
 
+test("a peer's wildcard covers the names that the hosts file gives to its address", async (t) => {
+  waitForChecks(t);
+  machine.hosts = ["127.0.2.5 m1 m1.peers.test", "127.0.2.6 m2.otherpeers.test"];
+  const shared = { names: { dns: ["*.peers.test"], addresses: [] } } as unknown as Certificate;
+  assert.equal(await addressProblem(shared, "127.0.2.5"), undefined);
+  assert.match((await addressProblem(shared, "127.0.2.6"))!, /does not match/);
+});
+
 test("a tool and a program that have their answer exit, whoever looks the names up", async (t) => {
   const member = await startMember("quord");
   t.after(member.kill);
