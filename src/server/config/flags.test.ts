@@ -149,6 +149,12 @@ test("variables set flags; a flag that the command line sets as well is refused"
   assert.equal(parseFlags(["--version"], { ETCD_NAME: "b" }).values.size, 1);
 });
 
+test("an empty variable sets no flag, whatever the flag's type", () => {
+  const env = { ETCD_NAME: "", ETCD_MAX_WALS: "", ETCD_PRE_VOTE: "", ETCD_LISTEN_PEER_URLS: "" };
+  assert.equal(refusal([], env), undefined);
+  assert.equal(parseFlags([], env).values.size, 0);
+});
+
 function notesOf(env: Record<string, string>): string {
   const notes: Note[] = [];
   parseFlags([], env, (note) => notes.push(note));
