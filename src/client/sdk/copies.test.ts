@@ -134,6 +134,23 @@ test("records have no term, which older consumers would poll for, but may have o
   ]);
 });
 
+test("a consumer makes no call for each instance, also through an outage", async (t) => {
+  useVirtualTime(t);
+  const { server, client } = await start(t);
+  const instances = 40;
+  for (let port = 1; port <= instances; port++)
+    await client.put(`api/a:${port}`, `{"Addr":"a:${port}","Term":2}`, { ttl: 600 });
+  const { mock } = t.mock.method(Rpc.prototype, "call");
+  const onError = t.mock.fn();
+  const service = await discover(client, "api", { timeoutMs: 1_500, onError });
+  await server.kill();
+  await until(() => onError.mock.callCount() > 0);
+  await server.restart();
+  await service.sync();
+  assert.equal(service.instances.length, instances);
+  assert.ok(mock.callCount() < instances / 2, `${mock.callCount()} calls`);
+});
+
 test("wrong arguments are refused before anything is stored", async (t) => {
   const { client } = await start(t);
   const service = await discover(client, "api");
