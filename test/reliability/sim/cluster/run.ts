@@ -278,7 +278,9 @@ class Run {
     if (member === undefined) return;
     const compared = agreement.stamps.compare(machine.name, member).then(() => true);
     while (machine.host?.member === member) {
-      if (await Promise.race([compared, clock.sleep(LOOK_MS)])) return;
+      const isDone = await Promise.race([compared, clock.sleep(LOOK_MS)]);
+      // The comparison's reads block the machine, which must not count against later requests.
+      if (isDone) return clock.sleep(machine.clock.present - clock.now);
     }
     await this.#compareStamps(machine);
   }
