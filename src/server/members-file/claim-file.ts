@@ -13,6 +13,8 @@ const UNFINISHED = `${FILE}.tmp`;
 const VERSION = 1;
 
 export interface StoredClaim extends Claim {
+  /** The `--name` of the process that drew the id. Up to 1.1.0, quord neither writes nor reads it. */
+  readonly name?: string | undefined;
   /**
    * The cluster with which the log is begun. It is stored before the log is created, so that a
    * member can start again if a crash leaves the log without its first entries.
@@ -51,10 +53,11 @@ export class ClaimFile {
   }
 }
 
-function claimToJson({ id, founders, start, isUsed }: StoredClaim): string {
+function claimToJson({ id, name, founders, start, isUsed }: StoredClaim): string {
   const fields = {
     version: VERSION,
     id: idToHex(id),
+    name,
     founders: membersToJson(founders),
     start: start && {
       clusterId: idToHex(start.ids.clusterId),
@@ -67,9 +70,9 @@ function claimToJson({ id, founders, start, isUsed }: StoredClaim): string {
 }
 
 function claimFromJson(json: string): StoredClaim {
-  const { version, id, founders, start, isUsed } = JSON.parse(json);
+  const { version, id, name, founders, start, isUsed } = JSON.parse(json);
   if (version !== VERSION) throw new Error("it is of a later version");
-  const claim = { id: BigInt(`0x${id}`), founders: membersFromJson(founders) };
+  const claim = { id: BigInt(`0x${id}`), name, founders: membersFromJson(founders) };
   if (start === undefined) return claim;
   return {
     ...claim,

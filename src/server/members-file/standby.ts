@@ -24,11 +24,11 @@ export async function awaitCluster(
 ): Promise<void> {
   const { observer, witness, drawId, backupObstacle, logger, signal } = options;
   const { claims } = options.disk;
-  const newClaim = (): StoredClaim => ({ id: drawId(), founders: [] });
+  const { name } = observer;
+  const newClaim = (): StoredClaim => ({ id: drawId(), name, founders: [] });
   const store = (next: StoredClaim): Promise<StoredClaim> => claims.write(next).then(() => next);
   const stored = await claims.read();
-  // There is no log. So an id that has run has lost its votes, and must never be used again.
-  let claim = stored === undefined || stored.isUsed ? await store(newClaim()) : stored;
+  let claim = stored !== undefined && mayKeep(stored, name) ? stored : await store(newClaim());
   onClaim(claim);
   while (!signal.aborted) {
     const step = decideEmpty(await survey(observer), claim, witness);
@@ -37,7 +37,7 @@ export async function awaitCluster(
     else if (step.kind === "promise") {
       const hanging = waits.backupUnknown("--backup-destination has not answered yet");
       wait = await observer.during(backupObstacle(), hanging);
-      if (wait === undefined) claim = await store({ id: claim.id, founders: step.founders });
+      if (wait === undefined) claim = await store({ id: claim.id, name, founders: step.founders });
     } else if (step.kind !== "wait") {
       const start = startOf(claim, step.kind === "join" ? step : undefined);
       const what = start.isFounder ? "founding" : "joining";
@@ -47,6 +47,16 @@ export async function awaitCluster(
     onClaim(claim);
     await observer.pause(wait);
   }
+}
+
+/**
+ * Whether a process without a log may go on with a stored claim. An id that has run has lost its
+ * votes. The claim of another name is a copy. Its URL would not always tell, because an outdated
+ * list can give this process the URL that the original has now.
+ */
+function mayKeep(stored: StoredClaim, name: string): boolean {
+  const owner = stored.name ?? stored.founders.find(({ id }) => id === stored.id)?.name;
+  return owner === name && !stored.isUsed;
 }
 
 /**

@@ -142,7 +142,7 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       "members-used-id-kept",
       "a process that has lost its log keeps the id with which it has voted",
       "server/members-file/standby.ts",
-      " || stored.isUsed",
+      " && !stored.isUsed",
       "",
     ),
     plant(
@@ -202,16 +202,14 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       "firstOf(voting, (slot) => waitAt(slot, cluster)) ?? handOver(round) ??",
     ),
   ),
-  ...under(
-    ["resize", "clone"],
-    plant(
-      "members-copy-joins",
-      "two processes whose volumes are copies of one image join with one id",
-      STANDBY,
-      " || !isOwn(member)",
-      "",
-    ),
-  ),
+  ...under(["resize", "clone"], {
+    name: "members-copy-joins",
+    what: "two processes whose volumes are copies of one image join with one id",
+    edits: [
+      { file: "server/members-file/standby.ts", find: "owner === name && ", replace: "" },
+      { file: STANDBY, find: " || !isOwn(member)", replace: "" },
+    ],
+  }),
   ...under(
     ["damage", "crash-at-writes"],
     plant(
