@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { textToBytes } from "../../../src/common/base/index.ts";
 import { type Commit, MemoryFile } from "../../../src/storage/bolt/index.ts";
 import { commitChecked } from "../../../src/storage/bolt/testkit.ts";
-import { checkCommit } from "./commit-check.ts";
+import { checkCommit, isCommit } from "./commit-check.ts";
 import { SimFile } from "./disk.ts";
 
 const PAGE_BYTES = 4096;
@@ -22,17 +22,17 @@ function committed(): { file: SimFile; older: Commit; newer: Commit } {
   return { file, older: older!, newer: newer! };
 }
 
-function checkWithoutPages(file: SimFile, { pages, meta }: Commit): void {
-  for (const { page, bytes } of pages) file.write(new Uint8Array(bytes.length), page * PAGE_BYTES);
-  checkCommit(file, "db", meta.page * PAGE_BYTES, PAGE_BYTES);
-}
-
 test("a commit that lacks its pages is reported", () => {
   const { file, newer } = committed();
-  assert.throws(() => checkWithoutPages(file, newer), /page \d+/);
+  const check = (): void => checkCommit(file, newer.meta.page * PAGE_BYTES);
+  assert.doesNotThrow(check);
+  for (const { page } of newer.pages) file.write(new Uint8Array(PAGE_BYTES), page * PAGE_BYTES);
+  assert.throws(check, /page \d+/);
 });
 
-test("the older meta may be written again when its pages are gone", () => {
-  const { file, older } = committed();
-  assert.doesNotThrow(() => checkWithoutPages(file, older));
+test("a meta page that is written again unchanged is no commit", () => {
+  const { file, older, newer } = committed();
+  const position = older.meta.page * PAGE_BYTES;
+  assert.equal(isCommit(file, "db", position, older.meta.bytes), false);
+  assert.equal(isCommit(file, "db", position, newer.meta.bytes), true);
 });

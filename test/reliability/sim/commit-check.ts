@@ -1,30 +1,32 @@
 /** Checks each commit of a database file on a simulated disk, by all that bbolt assumes. */
-import { Db, pageOverflow, readMeta } from "../../../src/storage/bolt/index.ts";
+import { equalBytes } from "../../../src/common/base/index.ts";
+import { Db, pageOverflow } from "../../../src/storage/bolt/index.ts";
 import { assertSound, checkOf } from "../../../src/storage/bolt/testkit.ts";
 import type { SimFile } from "./disk.ts";
 
 const PAGE_BYTES = 4096;
 
 /**
- * Call this after each write. Throws if that was a meta page, and its commit breaks a rule. A file
- * that was flawed before passes, because mending takes several commits.
+ * Whether a write will change a meta page. A start writes both again unchanged, which is no commit:
+ * the pages of the older one may be gone by then.
  */
-export function checkCommit(file: SimFile, path: string, position: number, length: number): void {
-  const isMeta = path.endsWith("db") && position <= PAGE_BYTES && length === PAGE_BYTES;
-  if (!isMeta || file.isDamaged) return;
+export function isCommit(file: SimFile, path: string, at: number, bytes: Uint8Array): boolean {
+  const isMeta = path.endsWith("db") && at <= PAGE_BYTES && bytes.length === PAGE_BYTES;
+  return isMeta && !equalBytes(bytes, pagesOf(file, at / PAGE_BYTES));
+}
+
+/**
+ * Throws if the commit of the meta page at this position breaks a rule. A file that was flawed
+ * before passes, because mending takes several commits.
+ */
+export function checkCommit(file: SimFile, position: number): void {
+  if (file.isDamaged) return;
   const meta = position / PAGE_BYTES;
-  // A start writes both metas again, unchanged. The pages of the older one may be gone by then.
-  if (isOlder(file, meta)) return;
   try {
     assertSound({ open: () => openDb(file, [meta, meta]) });
   } catch (error) {
     if (checkOf({ open: () => openDb(file, [1 - meta, 1 - meta]) }).flaws.length === 0) throw error;
   }
-}
-
-function isOlder(file: SimFile, meta: number): boolean {
-  const [own, other] = [readMeta(pagesOf(file, meta)), readMeta(pagesOf(file, 1 - meta))];
-  return typeof own !== "string" && typeof other !== "string" && own.txid < other.txid;
 }
 
 function pagesOf(file: SimFile, first: number, count = 1): Uint8Array {

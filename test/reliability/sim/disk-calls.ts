@@ -2,7 +2,7 @@ import { constants } from "node:fs";
 import { crc32c, Prng } from "../../../src/common/base/index.ts";
 import type { FileIo } from "../../../src/storage/disk/index.ts";
 import { systemError } from "../../../src/storage/disk/memory-files.ts";
-import { checkCommit } from "./commit-check.ts";
+import { checkCommit, isCommit } from "./commit-check.ts";
 import { type Disk, SimFile } from "./disk.ts";
 
 /** The clock that file calls need. */
@@ -202,10 +202,11 @@ export class DiskCalls implements FileIo {
     const content = this.#isBrief ? "" : ` ${contentOf(bytes)}`;
     const what = `${path} ${position}+${bytes.length}${content}`;
     const begin = (part: Uint8Array): Begun<number> => {
+      const commits = isCommit(file, path, position, part);
       const unsynced = file.write(part, position);
       const value = part.length;
       try {
-        checkCommit(file, path, position, part.length);
+        if (commits) checkCommit(file, position);
       } catch (error) {
         // The member would take it for a failure of the disk, which is no violation.
         if (this.#time.onUncaught === undefined) void Promise.reject(error);
