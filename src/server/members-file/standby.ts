@@ -27,8 +27,9 @@ export async function awaitCluster(
   const { name } = observer;
   const newClaim = (): StoredClaim => ({ id: drawId(), name, founders: [] });
   const store = (next: StoredClaim): Promise<StoredClaim> => claims.write(next).then(() => next);
-  const stored = await claims.read();
-  let claim = stored !== undefined && mayKeep(stored, name) ? stored : await store(newClaim());
+  const stored = await ownClaim(options);
+  if (signal.aborted) return;
+  let claim = stored ?? (await store(newClaim()));
   onClaim(claim);
   while (!signal.aborted) {
     const step = decideEmpty(await survey(observer), claim, witness);
@@ -50,13 +51,20 @@ export async function awaitCluster(
 }
 
 /**
- * Whether a process without a log may go on with a stored claim. An id that has run has lost its
- * votes. The claim of another name is a copy. Its URL would not always tell, because an outdated
- * list can give this process the URL that the original has now.
+ * The stored claim, if this process may go on with it. The claim of another or an unknown name may
+ * be a copy. URLs do not always tell: an outdated list can give the copy the original's URL.
  */
-function mayKeep(stored: StoredClaim, name: string): boolean {
+async function ownClaim(options: LoopOptions): Promise<StoredClaim | undefined> {
+  const { observer, disk, logger } = options;
+  const stored = await disk.claims.read();
+  // There is no log. So an id that has run has lost its votes, and must never be used again.
+  if (stored === undefined || stored.isUsed) return undefined;
   const owner = stored.name ?? stored.founders.find(({ id }) => id === stored.id)?.name;
-  return owner === name && !stored.isUsed;
+  if (owner === observer.name) return stored;
+  logger.warn("ignoring a stored id that may be another member's", { "stored-name": owner });
+  // A mistyped name must not overwrite the promise of a founder.
+  await awaitLine(options);
+  return undefined;
 }
 
 /**

@@ -142,7 +142,7 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       "members-used-id-kept",
       "a process that has lost its log keeps the id with which it has voted",
       "server/members-file/standby.ts",
-      " && !stored.isUsed",
+      " || stored.isUsed",
       "",
     ),
     plant(
@@ -206,7 +206,7 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
     name: "members-copy-joins",
     what: "two processes whose volumes are copies of one image join with one id",
     edits: [
-      { file: "server/members-file/standby.ts", find: "owner === name && ", replace: "" },
+      { file: "server/members-file/standby.ts", find: "owner === observer.name", replace: "true" },
       { file: STANDBY, find: " || !isOwn(member)", replace: "" },
     ],
   }),
