@@ -111,7 +111,9 @@ requests count as one up to 256 KiB. The programs themselves are cached.`,
   "reboot-2gib": {
     title: "A store of 2 GiB after a reboot",
     text: `The disk is the same. Both programs start on copies of one directory, in which quord has
-updated and compacted four times. etcd's own file would be somewhat smaller.`,
+updated and compacted four times. etcd's own file would be somewhat smaller.
+This machine drops cached pages within seconds, which can
+[undo quord's prefetching](../internals/cold-start.md). Its rounds therefore differ widely.`,
   },
   "cold-one": {
     title: "One member just after its start",
