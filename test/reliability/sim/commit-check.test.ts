@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { textToBytes } from "../../../src/common/base/index.ts";
 import { type Commit, MemoryFile } from "../../../src/storage/bolt/index.ts";
-import { commitChecked } from "../../../src/storage/bolt/testkit.ts";
+import { finish } from "../../../src/storage/bolt/testkit.ts";
 import { checkCommit, isCommit } from "./commit-check.ts";
 import { SimFile } from "./disk.ts";
 
@@ -14,9 +14,11 @@ function committed(): { file: SimFile; older: Commit; newer: Commit } {
   const db = memory.open();
   const [, older, newer] = ["a", "b", "c"].map((key) => {
     db.bucket("b").put(textToBytes(key), textToBytes(key));
-    const commit = commitChecked(memory, db)!;
+    const commit = finish(memory, db.commit())!;
+    memory.write(commit);
     for (const { page, bytes } of [...commit.pages, commit.meta])
       file.write(bytes, page * PAGE_BYTES);
+    db.committed(commit.txid);
     return commit;
   });
   return { file, older: older!, newer: newer! };
