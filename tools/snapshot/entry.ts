@@ -10,6 +10,8 @@
 import { basename } from "node:path";
 // `settle` would load this module in every run.
 import "node:sea";
+// Each look-up of a name would load this one.
+import "node:dns";
 import { startupSnapshot } from "node:v8";
 import { rawArgs } from "../../src/common/command-line/index.ts";
 import { processIo, runMain } from "../../src/common/command-line/io.ts";
@@ -17,6 +19,7 @@ import { settle } from "../../src/common/command-line/launched.ts";
 import { main as ctl } from "../../src/commands/quordctl/main.ts";
 import { after } from "../../src/common/timers/index.ts";
 import { main as utl } from "../../src/commands/quordutl/main.ts";
+import { warmUpCertificates } from "./certificates.ts";
 
 const WARM_UP: readonly string[] = [
   "version",
@@ -27,9 +30,13 @@ const WARM_UP: readonly string[] = [
   "endpoint health",
   "endpoint status",
   "member list",
+  "user add name --no-password",
+  "user delete name",
 ];
 
 async function warmUp(endpoint: string): Promise<void> {
+  // This comes first, because V8 keeps the text that a regular expression has matched last.
+  warmUpCertificates();
   for (const line of WARM_UP) {
     const argv = ["--endpoints", endpoint, "--dial-timeout=1m", "--command-timeout=1m"];
     const status = await ctl([...argv, ...line.split(" ")], {}, processIo());

@@ -12,6 +12,13 @@ test("the build has made the snapshot of the tools", () => {
   assert.ok(existsSync(join(ROOT, "dist/snapshot/tools.blob")), "npm run build says why not");
 });
 
+test("the snapshot holds no key or certificate of its warm-up", () => {
+  const blob = readFileSync(join(ROOT, "dist/snapshot/tools.blob"), "latin1");
+  assert.equal(/-----BEGIN [A-Z ]+-----\n[\w+/]{64}/.exec(blob)?.[0], undefined);
+  // In DER, a private key on P-256 has its version, and then 32 bytes (RFC 5915 §3).
+  assert.equal(blob.indexOf("\x30\x6b\x02\x01\x01\x04\x20"), -1);
+});
+
 test("a tool from the snapshot has timers that fire, and its own clock and time zone", async () => {
   const args = [`--endpoints=127.0.0.1:${await freePort()}`, "--command-timeout=1s", "get", "key"];
   const before = Date.now();
