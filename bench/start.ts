@@ -11,7 +11,8 @@ import { parseArgs } from "node:util";
 import { peer, ROOT } from "../test/lib/binaries.ts";
 import { checkOut } from "../test/lib/earlier-quord.ts";
 import { median } from "../test/lib/figures.ts";
-import { dropDir, freshDir, startMember } from "../test/lib/processes.ts";
+import { Pki } from "../test/lib/pki.ts";
+import { dropDir, freePort, freshDir, startMember } from "../test/lib/processes.ts";
 
 interface Cost {
   readonly ms: number;
@@ -112,8 +113,18 @@ await compare({
   "quord, release": () => server(resolve(dir, "quord")),
 });
 
-const member = await startMember("quord");
+const pki = new Pki("rsa");
+pki.issue("server");
+pki.issue("client");
+const ports = { client: await freePort(), peer: await freePort() };
+const securePort = await freePort();
+const urls = `http://127.0.0.1:${ports.client},https://127.0.0.1:${securePort}`;
+const member = await startMember("quord", {
+  ports,
+  flags: [`--listen-client-urls=${urls}`, ...pki.serverFlags("server")],
+});
 const at = `--endpoints=${member.endpoint}`;
+const securely = [`--endpoints=https://localhost:${securePort}`, ...pki.clientFlags("client")];
 const clients = {
   release: resolve(dir, "quordctl"),
   checkout: join(ROOT, "bin/quordctl"),
@@ -126,6 +137,7 @@ for (const [name, program] of Object.entries(clients)) {
   if (program === undefined) continue;
   rows[`version, ${name}`] = () => tool(program, "version");
   rows[`get, ${name}`] = () => tool(program, at, "get", "greeting");
+  rows[`get with TLS, ${name}`] = () => tool(program, ...securely, "get", "greeting");
 }
 await compare(rows);
 await member.stop();
