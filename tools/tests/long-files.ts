@@ -63,6 +63,7 @@ const WITH_PROGRAMS: readonly string[] = [
   "test/clients/takeover.test.ts",
   "test/clients/wrong-lines.test.ts",
   "test/compatibility/traces/traces.test.ts",
+  "test/packaging/newest-node.test.ts",
   "test/packaging/sandboxes.test.ts",
   "test/reliability/backup/owners.test.ts",
   "test/reliability/cluster/hung-disk.test.ts",
