@@ -106,6 +106,7 @@ class Restore {
       version,
       recordBytes,
       checksum,
+      lease,
     });
     index.rows.setPlace(index.keys.newest(slot), record.place);
     if (lease !== 0n) this.leases.set(slot, lease);

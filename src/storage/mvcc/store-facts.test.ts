@@ -124,18 +124,6 @@ test("without a direction only what the limit left, and one more, is sorted by a
   assert.equal(world.range("a", { ...byValue, sortOrder: 1 }), "d=6 c=7 of 4 more @5");
 });
 
-test("keys only drops the lease too, unless values were read to sort by", () => {
-  const world = someHistory();
-  const leaseOf = (sortTarget: number): bigint => {
-    const request = { key: textToBytes("c"), rangeEnd: textToBytes("\0"), keysOnly: true };
-    const result = world.file.run(world.store.range({ ...request, sortTarget }));
-    assert.ok(typeof result !== "string");
-    return decodeKeyValue([...result.kvs][0]!).lease;
-  };
-  assert.equal(leaseOf(0), 0n);
-  assert.equal(leaseOf(4), 7n);
-});
-
 const VERSION = { target: 0, unionField: 4 };
 const MOD = { target: 2, unionField: 6 };
 const VALUE = { target: 3, unionField: 7 };

@@ -268,8 +268,7 @@ function arrange(all: readonly ModelRecord[], request: RangeQuery) {
   const more = limit > 0 && sorted.length > limit;
   const cut = more ? sorted.slice(0, limit) : sorted;
   const pairs: ModelPair[] = cut.map((record) => {
-    const { key, main, createRevision, version } = record;
-    const lease = request.keysOnly && sortTarget !== 4 ? 0n : record.lease;
+    const { key, main, createRevision, version, lease } = record;
     const value = request.keysOnly ? "" : record.value;
     return { key, main, createRevision, version, lease, value };
   });

@@ -99,7 +99,7 @@ export class WriteTxn implements RecordsSize {
     const record = records.reserve(PUT_KEY, keyValueBytes(pair));
     writeKeyValue(record, pair);
     const checksum = crc32c(0, record);
-    index.put(slot, key, { main: this.#main, sub, recordBytes: record.length, checksum });
+    index.put(slot, key, { main: this.#main, sub, recordBytes: record.length, checksum, lease });
     this.#operations++;
     this.#state.counters.puts++;
     this.#state.counters.putBytes += key.length + value.length;

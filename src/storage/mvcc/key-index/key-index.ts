@@ -27,11 +27,11 @@ import type { KeyRange } from "./key-walk.ts";
 import { LivenessLog } from "./liveness-log.ts";
 import { NO_ROW, type Row, RowSlab } from "./row-slab.ts";
 
-/** Where a record is stored, its length and its checksum. */
-export type Stored = Pick<Row, "main" | "sub" | "recordBytes" | "checksum">;
+/** Where a record is stored, its length, its checksum and its lease. */
+export type Stored = Pick<Row, "main" | "sub" | "recordBytes" | "checksum" | "lease">;
 
 function tombstoneRow({ main, sub, recordBytes, checksum }: Stored): Row {
-  return { main, sub, createRevision: 0, version: 0, recordBytes, checksum };
+  return { main, sub, createRevision: 0, version: 0, recordBytes, checksum, lease: 0n };
 }
 
 export class KeyIndex {
@@ -97,12 +97,16 @@ export class KeyIndex {
   }
 
   /** Records a put of `key`. `slot` is what `find(key)` has just returned. */
-  put(slot: number, key: Uint8Array, { main, sub, recordBytes, checksum }: Stored): void {
+  put(
+    slot: number,
+    key: Uint8Array,
+    { main, sub, recordBytes, checksum, lease = 0n }: Stored,
+  ): void {
     const { rows } = this;
     const last = this.liveRow(slot);
     const createRevision = last === NO_ROW ? main : rows.createRevision(last);
     const version = last === NO_ROW ? 1 : rows.version(last) + 1;
-    const row = { main, sub, createRevision, version, recordBytes, checksum };
+    const row = { main, sub, createRevision, version, recordBytes, checksum, lease };
     if (last === NO_ROW) this.#addFirst(slot, key, row);
     else this.#addRow(slot, row);
   }

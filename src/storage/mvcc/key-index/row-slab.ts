@@ -41,6 +41,8 @@ export interface Row {
   readonly recordBytes: number;
   /** The CRC32C of the record. */
   readonly checksum: number;
+  /** The lease in the record, so that a list of keys need not read it. Absent or 0: no lease. */
+  readonly lease?: bigint;
 }
 
 /**
@@ -54,7 +56,8 @@ export interface Row {
  *
  * A separate array has the length and the checksum of each record, u32 each. Another has its place
  * in the page file: page, generation and start, u32 each, where page 0 means none. A chunk gets
- * that array with its first place, so a store of small values has none.
+ * that array with its first place, so a store of small values has none. In the same way, a chunk
+ * gets an array of leases, i64 each, with its first row that has one.
  *
  * A jump skips as many rows as the lowest set bit of the depth says, so a search over n rows takes
  * about log(n) squared steps. Compaction may have freed the row that a jump leads to: before a
@@ -65,6 +68,7 @@ export class RowSlab {
   readonly #words: Int32Array[] = [];
   readonly #records: Uint32Array[] = [];
   readonly #places: (Uint32Array | undefined)[] = [];
+  readonly #leases: (BigInt64Array | undefined)[] = [];
   /** Numbers of the chunks from which rows are allocated, and of those that were given back. */
   #current: number[] = [];
   readonly #released: number[] = [];
@@ -79,8 +83,9 @@ export class RowSlab {
 
   get byteLength(): number {
     const chunks = this.#floats.length - this.#released.length;
-    const placeBytes = this.#places.reduce((sum, places) => sum + (places?.byteLength ?? 0), 0);
-    return chunks * CHUNK_ROWS * (ROW_BYTES + 4 * RECORD_WORDS) + placeBytes;
+    const optional = [...this.#places, ...this.#leases];
+    const optionalBytes = optional.reduce((sum, array) => sum + (array?.byteLength ?? 0), 0);
+    return chunks * CHUNK_ROWS * (ROW_BYTES + 4 * RECORD_WORDS) + optionalBytes;
   }
 
   /** Whether so few rows are in use that `packRows` should run. */
@@ -123,6 +128,7 @@ export class RowSlab {
     records[at * RECORD_WORDS] = content.recordBytes;
     records[at * RECORD_WORDS + 1] = content.checksum;
     this.setPlace(row, undefined);
+    this.#setLease(row, content.lease ?? 0n);
     words[at * WORDS + PREVIOUS] = newest;
     const depth = newest === NO_ROW ? 0 : (this.#depth(newest) + 1) | 0;
     words[at * WORDS + DEPTH] = depth;
@@ -145,6 +151,7 @@ export class RowSlab {
       version: this.version(row),
       recordBytes: this.recordBytes(row),
       checksum: this.checksum(row),
+      lease: this.lease(row),
     };
   }
 
@@ -170,6 +177,10 @@ export class RowSlab {
 
   checksum(row: number): number {
     return this.#records[row >>> CHUNK_SHIFT]![(row & CHUNK_MASK) * RECORD_WORDS + 1]!;
+  }
+
+  lease(row: number): bigint {
+    return this.#leases[row >>> CHUNK_SHIFT]?.[row & CHUNK_MASK] ?? 0n;
   }
 
   /** Where the row's record was last seen. It may have moved since. */
@@ -214,6 +225,13 @@ export class RowSlab {
       else break;
     }
     return row;
+  }
+
+  #setLease(row: number, lease: bigint): void {
+    // No 0 is written over a 0, so that the system need not back the array's unused pages.
+    if (lease === 0n && this.lease(row) === 0n) return;
+    const leases = (this.#leases[row >>> CHUNK_SHIFT] ??= new BigInt64Array(CHUNK_ROWS));
+    leases[row & CHUNK_MASK] = lease;
   }
 
   #depth(row: number): number {
@@ -262,5 +280,6 @@ export class RowSlab {
     this.#words[chunk] = new Int32Array(memory);
     this.#records[chunk] = new Uint32Array(rows * RECORD_WORDS);
     this.#places[chunk] = undefined;
+    this.#leases[chunk] = undefined;
   }
 }

@@ -1,5 +1,4 @@
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
-import { SORT_TARGET } from "../../../wire/proto/index.ts";
 import {
   decodeKeyValue,
   type KeyValue,
@@ -13,23 +12,19 @@ import type { StoreState } from "../store-state.ts";
 const BYTES_PER_NANOSECOND = 8;
 
 /**
- * Writes the pairs of a range into its result, with or without their values. When no values are
- * read (keys only, and not sorted by value), the leases are missing, too, as in etcd.
+ * Writes the pairs of a range into its result, with or without their values. A pair without its
+ * value comes from the index alone. It names its lease, as in etcd 3.5 and 3.6 but not in 3.7.3,
+ * because Vitess recognizes a held lock by that.
  */
 export class PairWriter {
   readonly #state: StoreState;
   readonly #keysOnly: boolean;
-  readonly #needsRecords: boolean;
   readonly #bytesMax: number;
   readonly kvs: KeyValueList;
 
-  constructor(
-    state: StoreState,
-    request: { keysOnly?: boolean; sortTarget?: number; tag?: number; bytesMax?: number },
-  ) {
+  constructor(state: StoreState, request: { keysOnly?: boolean; tag?: number; bytesMax?: number }) {
     this.#state = state;
     this.#keysOnly = request.keysOnly === true;
-    this.#needsRecords = !this.#keysOnly || request.sortTarget === SORT_TARGET.value;
     this.#bytesMax = request.bytesMax ?? Number.POSITIVE_INFINITY;
     this.kvs = new KeyValueList(state.replies, request.tag);
   }
@@ -44,7 +39,7 @@ export class PairWriter {
    * and has changed nothing then.
    */
   write(slot: number, row: number): number {
-    if (!this.#needsRecords) {
+    if (this.#keysOnly) {
       this.#push(this.#withoutRecord(slot, row));
       return KEY_COST;
     }
@@ -76,7 +71,7 @@ export class PairWriter {
       modRevision: rows.main(row),
       version: rows.version(row),
       value: EMPTY_BYTES,
-      lease: 0n,
+      lease: rows.lease(row),
     };
   }
 

@@ -30,6 +30,16 @@ test("a pair is encoded as the schema says, byte for byte, and read back", () =>
   );
 });
 
+test("a lease of any number of bits is encoded as the schema says", () => {
+  const empty = decodeKeyValue(EMPTY_BYTES);
+  for (let bit = 1n; bit < 2n ** 63n; bit *= 2n) {
+    for (const lease of [bit, 2n * bit - 1n, -2n * bit]) {
+      const pair = { ...empty, lease };
+      assert.deepEqual([...encodeKeyValue(pair)], [...encodeMessage(api.KeyValue, pair)]);
+    }
+  }
+});
+
 test("fields stand in ascending order and zeros are left out (HashKV runs over these bytes)", () => {
   const pair = { createRevision: 2, modRevision: 300, version: 0, value: EMPTY_BYTES, lease: 1n };
   assert.deepEqual(

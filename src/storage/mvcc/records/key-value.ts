@@ -26,6 +26,8 @@ const VALUE_TAG = 40 + BYTES;
 const LEASE_TAG = 48 + VARINT;
 
 const TWO_32 = 0x1_0000_0000;
+/** Splits a lease into its high and low 32 bits, because each shift of a bigint allocates. */
+const LEASE_HALVES = new DataView(new ArrayBuffer(8));
 
 /** Length of the encoded pair. */
 export function keyValueBytes(pair: KeyValue): number {
@@ -226,14 +228,20 @@ export function writeVarint(target: Uint8Array, at: number, value: number): numb
   return at;
 }
 
+/** The length of the varint of a lease that is not 0. */
 function leaseBytes(lease: bigint): number {
-  let bytes = 1;
-  for (let rest = BigInt.asUintN(64, lease) >> 7n; rest !== 0n; rest >>= 7n) bytes++;
-  return bytes;
+  LEASE_HALVES.setBigInt64(0, lease);
+  const high = LEASE_HALVES.getUint32(0);
+  const bits = high === 0 ? 32 - Math.clz32(LEASE_HALVES.getUint32(4)) : 64 - Math.clz32(high);
+  return Math.ceil(bits / 7);
 }
 
 function writeLease(target: Uint8Array, at: number, lease: bigint): void {
-  let rest = BigInt.asUintN(64, lease);
-  for (; rest >= 0x80n; rest >>= 7n) target[at++] = Number(rest & 0x7fn) | 0x80;
-  target[at] = Number(rest);
+  LEASE_HALVES.setBigInt64(0, lease);
+  let low = LEASE_HALVES.getUint32(4);
+  for (let high = LEASE_HALVES.getUint32(0); high !== 0; high >>>= 7) {
+    target[at++] = (low & 0x7f) | 0x80;
+    low = (low >>> 7) | (high << 25);
+  }
+  writeVarint(target, at, low >>> 0);
 }

@@ -62,8 +62,8 @@ export async function findLocks(
 }
 
 /**
- * Finds locks by a scan of key names. A keys-only answer lacks the leases, so one key of each
- * candidate is read again.
+ * Finds locks by a scan of key names. A keys-only answer of etcd 3.7.3, or of quord before 1.2,
+ * lacks the leases, so one key of each candidate is read again.
  */
 async function amongKeys(
   { client, context }: ApiRequest,
