@@ -183,3 +183,14 @@ test("a report names the field and shows where long texts part", () => {
   const [difference] = differences(plain(a), plain(b));
   assert.match(difference!, /^\.kvs\.0\.value: "x\{60\}a" \/ "x\{60\}b"$/);
 });
+
+test("a lease is forgiven only where etcd omits it: in a list of keys not sorted by value", () => {
+  const list = (lease: bigint) => create(RangeResponseSchema, { kvs: [{ lease }] });
+  const forgives = (request: object, ours: bigint, theirs: bigint): boolean =>
+    isForgiven(create(RangeRequestSchema, request), list(ours), list(theirs));
+  assert.ok(forgives({ keysOnly: true }, 7n, 0n));
+  assert.ok(!forgives({ keysOnly: true }, 0n, 7n));
+  assert.ok(!forgives({ keysOnly: true }, 8n, 7n));
+  assert.ok(!forgives({ keysOnly: true, sortTarget: 4 }, 7n, 0n));
+  assert.ok(!forgives({}, 7n, 0n));
+});

@@ -30,6 +30,7 @@ export const ALLOWED: Readonly<Record<string, string>> = {
   "LeaseTimeToLiveResponse.TTL": "seconds left, read at two moments: may differ by a few",
   "lease ids chosen by the server": "drawn from the server's own counter; compared by position",
   "RangeResponse.kvs": "order among keys with equal sort values, and which of them a limit cuts",
+  "KeyValue.lease, with keys_only": "etcd 3.7.3 omits it, unless the range is sorted by value",
   "probes of HTTP": "order of the checks, and which of two alarms is named: etcd walks a hash map",
   "Date, Connection, Content-Length, Transfer-Encoding": "how a connection is kept is the server's",
   "messages of a watch, blobs of a snapshot": "how much is in one is not promised",
@@ -57,6 +58,7 @@ export function forgive(request: unknown, a: unknown, b: unknown): void {
     case "etcdserverpb.LeaseTimeToLiveResponse":
       return forgiveTimeToLive(a as LeaseTimeToLiveResponse, b as LeaseTimeToLiveResponse);
     case "etcdserverpb.RangeResponse":
+      forgiveLeases(request as RangeRequest, (a as RangeResponse).kvs, (b as RangeResponse).kvs);
       return forgiveTies(request as RangeRequest, a as RangeResponse, b as RangeResponse);
     case "etcdserverpb.TxnResponse":
       return forgiveTxn(request as TxnRequest, a as TxnResponse, b as TxnResponse);
@@ -93,6 +95,19 @@ function forgiveTxn(request: TxnRequest, a: TxnResponse, b: TxnResponse): void {
     if (left?.case !== right?.case || !left?.value || !right?.value) continue;
     forgive(op.request.value, left.value, right.value);
   }
+}
+
+/**
+ * Clears our leases in a list from which etcd has omitted all of its own. `World.listedLeases`
+ * checks that they are the right ones.
+ */
+function forgiveLeases(
+  request: RangeRequest,
+  ours: readonly KeyValue[],
+  theirs: readonly KeyValue[],
+): void {
+  if (!request.keysOnly || request.sortTarget === Target.VALUE) return;
+  if (theirs.every(({ lease }) => lease === 0n)) for (const kv of ours) kv.lease = 0n;
 }
 
 /** What a range sorts by, as text; undefined when the answer does not show it. */
@@ -163,7 +178,9 @@ export function forgiveChunks(
   a: RangeStreamResponse[],
   b: RangeStreamResponse[],
 ): void {
-  if (!isConsistent([...a, ...b].flatMap((chunk) => chunk.rangeResponse?.kvs ?? []))) return;
+  const pairsOf = (chunk: RangeStreamResponse): KeyValue[] => chunk.rangeResponse?.kvs ?? [];
+  forgiveLeases(request, a.flatMap(pairsOf), b.flatMap(pairsOf));
+  if (!isConsistent([...a, ...b].flatMap(pairsOf))) return;
   for (let i = 0; i < Math.min(a.length, b.length); i++) {
     const [left, right] = [a[i]!.rangeResponse, b[i]!.rangeResponse];
     const [x, y] = [left?.kvs.at(-1), right?.kvs.at(-1)];

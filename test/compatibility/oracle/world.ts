@@ -201,6 +201,27 @@ export class World {
     this.same(pathOf(method), plain(request), plain(left), plain(right));
   }
 
+  /**
+   * quord's list of keys must have the leases of the other side's list with values. Both sides get
+   * both requests, because their metrics are compared.
+   */
+  async listedLeases(init: MessageInitShape<typeof RangeRequestSchema>): Promise<void> {
+    if (this.sides[0].kind !== "quord") return;
+    const method = KV.method.range;
+    const request = create(method.input, init);
+    const leases = (keysOnly: boolean): Promise<[Plain, Plain]> =>
+      this.#both(async (side) => {
+        const bytes = toBinary(method.input, { ...request, keysOnly });
+        const { code, text, body } = await side.fast.unary(pathOf(method), bytes);
+        if (code !== 0) return sameSpaces(text);
+        return plain(fromBinary(method.output, body).kvs.map(({ key, lease }) => [key, lease]));
+      });
+    this.requests += 2;
+    const [ours] = await leases(true);
+    const [, theirs] = await leases(false);
+    this.same("the leases in a list of keys", plain(request), ours, theirs);
+  }
+
   /** Two answers that must be equal in everything that is not in the table of allowed differences. */
   #compare(name: string, request: Message, a: Message, b: Message, asSent?: string): void {
     standInLeases(this.sides[0], a);

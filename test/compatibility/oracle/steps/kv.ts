@@ -106,10 +106,11 @@ export async function hashAll(world: World): Promise<void> {
 export async function checkpoint(world: World): Promise<void> {
   await compactionDone(world);
   const { revision, compacted } = world.model;
+  const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
   for (const at of [0, revision, Math.max(compacted, revision - 10), compacted]) {
     await world.call(Maintenance.method.hashKV, { revision: BigInt(Math.max(0, at)) });
+    await world.listedLeases({ ...everything, revision: BigInt(Math.max(0, at)) });
   }
-  const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
   await world.call(KV.method.range, everything);
   await world.rangeStream(everything);
 }
