@@ -7,7 +7,7 @@ const PANELS: readonly Choice<string>[] = [
   ["three", "linearizable", "perSecond", "Linearizable gets per second"],
   ["three", "put-100", "p99Ms", "p99 latency of puts"],
   ["watchers", "events", "seconds", "200 events to 10,000 watchers"],
-  ["large", "create", "seconds", "100 puts of 1 MB, with TLS"],
+  ["large", "create", "seconds", "First 100 puts of 1 MB, TLS"],
   ["backup", "backup", "seconds", "Backup of 200 MB"],
   ["million", "rest", "memoryMib", "Memory, a million keys"],
   ["three", "peak", "memoryMib", "Peak memory, a small store"],

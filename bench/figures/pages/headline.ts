@@ -25,8 +25,17 @@ export const ROWS: readonly Choice<Text>[] = [
     "create",
     "seconds",
     {
-      en: "100 puts of 1 MB over TLS, three members",
-      zh: "通过 TLS 写入 100 个 1 MB 的值，三节点",
+      en: "100 puts of 1 MB over TLS, three members that have just started",
+      zh: "通过 TLS 写入 100 个 1 MB 的值，三节点，刚启动时",
+    },
+  ],
+  [
+    "large-puts",
+    "put-1m",
+    "perSecond",
+    {
+      en: "Puts of 1 MB per second over TLS, three warm members",
+      zh: "每秒通过 TLS 写入 1 MB 的值，三节点，预热后",
     },
   ],
   [
@@ -44,8 +53,8 @@ export const ROWS: readonly Choice<Text>[] = [
 ];
 
 const SETUP: Text = {
-  en: `The rates are for 100 clients and values of 256 bytes. \`${COMMAND}\` runs the two programs in alternating rounds:`,
-  zh: `测量吞吐量时使用 100 个客户端，值为 256 字节。\`${COMMAND}\` 让两个程序逐轮交替运行：`,
+  en: `The first three rows are for 100 clients and values of 256 bytes. \`${COMMAND}\` runs the two programs in alternating rounds:`,
+  zh: `前三行使用 100 个客户端，值为 256 字节。\`${COMMAND}\` 让两个程序逐轮交替运行：`,
 };
 
 export function headline(results: Results, language: Language): string {

@@ -112,8 +112,8 @@ requests count as one up to 256 KiB. The programs themselves are cached.`,
     title: "A store of 2 GiB after a reboot",
     text: `The disk is the same. Both programs start on copies of one directory, in which quord has
 updated and compacted four times. etcd's own file would be somewhat smaller.
-This machine drops cached pages within seconds, which can
-[undo quord's prefetching](../internals/cold-start.md). Its rounds therefore differ widely.`,
+The figures are for a virtual machine that drops cached pages within seconds. That can
+[undo quord's prefetching](../internals/cold-start.md), so its time varies widely.`,
   },
   "cold-one": {
     title: "One member just after its start",
