@@ -21,6 +21,7 @@ import {
 } from "../../wire/proto/index.ts";
 import { EMPTY_CONF_STATE, MemoryStorage, message, RawNode } from "../raft/index.ts";
 import { ForwardedProposals } from "./writes/forwarded-proposals.ts";
+import { withOrder } from "./leader/pre-vote-order.ts";
 import { LogSize } from "./storage/log-size.ts";
 import { LogWriter } from "./writes/log-writer.ts";
 import { MemberChanges } from "./writes/member-changes.ts";
@@ -274,6 +275,25 @@ test("a vote is sent when it is durable, not before (thesis §3.8)", async () =>
   assert.deepEqual(it.writes[0]?.hardState, { term: 5, vote: 2n, commit: 0 });
   await it.sync();
   assert.deepEqual(types(it.sent), [MESSAGE_TYPE.voteResp]);
+});
+
+test("a request for votes is sent when the log and the term that it names are durable", async () => {
+  const it = new Bench();
+  it.receive(app({ entries: [entry(1)] }));
+  it.node.campaign();
+  it.loop.runPass();
+  await settled();
+  assert.deepEqual(it.sent, []);
+  while (it.writes.length > 0) await it.sync();
+  const { appResp, preVote, vote } = MESSAGE_TYPE;
+  const asked = it.takeSent();
+  assert.deepEqual(types(asked), [appResp, preVote, preVote]);
+  assert.deepEqual(asked[1], withOrder(asked[1]!));
+  it.receive(message({ type: MESSAGE_TYPE.preVoteResp, to: 1n, from: 3n, term: 2 }));
+  await settled();
+  assert.deepEqual(it.sent, []);
+  await it.sync();
+  assert.deepEqual(types(it.sent), [vote, vote]);
 });
 
 test("a candidate counts its own vote when it is durable", async () => {

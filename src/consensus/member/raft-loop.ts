@@ -106,7 +106,8 @@ export interface RaftLoopOptions {
  * etcd writes one Ready before it takes the next. Going on is safe on these premises:
  *
  * 1. A vote or an acknowledgement, also this member's own, counts only when its write and all
- *    earlier ones are durable. So whatever is applied is on the disks of a majority.
+ *    earlier ones are durable. So whatever is applied is on the disks of a majority. A request for
+ *    votes waits in the same way, so a member is elected only for a log that it cannot lose.
  * 2. The page file never gets ahead of the durable log (`storage/page-committer.ts`). So a member
  *    that crashes before its own write starts as a follower that lags.
  * 3. Raft neither campaigns nor takes another change of the members while a committed one waits to
@@ -328,21 +329,20 @@ export class RaftLoop {
     const { health, historyGuard, memberId, summaries } = this.#options;
     if (m.type === MESSAGE_TYPE.heartbeat) return summaries.addTo(historyGuard.marked(m));
     if (m.type === MESSAGE_TYPE.heartbeatResp) return summaries.addTo(health.reported(m));
-    if (m.type === MESSAGE_TYPE.preVote) return withOrder(m);
     const isOwnProposal = m.type === MESSAGE_TYPE.prop && m.from === memberId && m.logTerm === 0;
     return isOwnProposal ? withTerm(m, this.#position().term) : historyGuard.marked(m);
   }
 
   // ---- 4. write
 
-  /** `responses` acknowledge the written entries, so they must wait until the write is durable. */
+  /** `responses` rely on the written term, vote and entries, so they wait until those are durable. */
   #write({ responses }: Message, ready: Ready): void {
     const offers = this.#offers;
     this.#log.write(ready, () => {
       if (this.#options.isStopped()) return;
       for (const m of responses) {
         if (m.to === this.#options.memberId) this.#node.step(m);
-        else this.#outbox.add(m);
+        else this.#outbox.add(m.type === MESSAGE_TYPE.preVote ? withOrder(m) : m);
       }
       this.#mayOvertake = offers === this.#offers;
       if (this.#log.backlog > SINGLE_WRITES_MAX) this.wake();

@@ -142,8 +142,8 @@ export function handleVoteResponse(raft: Raft, m: Message): void {
   } else if (result === "won" && raft.role === "preCandidate") {
     startCampaign(raft, "election");
   } else if (result === "won" && raft.tracker.votes.has(raft.id)) {
-    // The others may be a majority before the candidate's own vote is durable. If it led then, it
-    // could forget the term in a crash, and lead it again with other entries (thesis §3.8).
+    // The candidate's own vote shows that the term is durable. If it led without that, it could
+    // forget the term in a crash, and lead it again with other entries (thesis §3.8).
     raft.becomeLeader();
     broadcastAppend(raft);
   }

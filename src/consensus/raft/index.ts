@@ -1,7 +1,8 @@
 /**
  * Raft: a deterministic state machine that keeps the same log on several members. Give it messages,
- * proposals and ticks, do what `ready()` returns, then call `advance()`. It does no I/O and has no
- * clock, so the same inputs always give the same outputs.
+ * proposals and ticks, and do what `ready()` returns. A member sets `asyncStorageWrites`, and steps
+ * the responses of each write when it is durable. Raft does no I/O and has no clock, so the same
+ * inputs always give the same outputs.
  */
 export { readConfChange } from "./confchange.ts";
 export type { RaftConfig, ReadOnlyOption } from "./config.ts";

@@ -48,12 +48,23 @@ export class Raft {
   /** The member to which the leadership is being transferred. */
   leadTransferee = NONE;
 
-  /** Messages to other members that can be sent at once. */
+  /**
+   * Messages to other members that can be sent at once, because a crash makes none of them false:
+   *
+   * 1. A leader's term is durable, and is never led again. So no other entry can get the index and
+   *    term of one that it sends before its own write (thesis §10.2.1). Its commit index, also in a
+   *    snapshot or a read index, rests on acknowledgements that were durable.
+   * 2. The answer to a heartbeat says that its sender has promised nothing in a later term.
+   * 3. Proposals, and requests for a read index or a transfer, say nothing of the sender's disk.
+   */
   messages: Message[] = [];
   /**
-   * Answers to other members and to itself that promise that something is durable. They must wait
-   * until all unstable entries are written. If a member forgot its vote in a crash, it could vote
-   * twice. If it lost an acknowledged entry, a committed entry could be lost (thesis §3.8).
+   * Messages to other members and to itself that wait until its term, vote and log are durable. If
+   * a member forgot its vote in a crash, it could vote twice. If it lost an acknowledged entry, a
+   * committed entry could be lost (thesis §3.8). If it forgot a campaign, it could campaign in that
+   * term again with a shorter log, and win by the votes that were cast for the longer one.
+   *
+   * etcd's server holds requests for votes back too. Its raft library leaves that to the caller.
    */
   messagesAfterAppend: Message[] = [];
   readStates: ReadState[] = [];
@@ -143,8 +154,6 @@ export class Raft {
     switch (m.type) {
       case MESSAGE_TYPE.vote:
       case MESSAGE_TYPE.preVote:
-        this.messages.push({ ...m, from });
-        return;
       case MESSAGE_TYPE.voteResp:
       case MESSAGE_TYPE.preVoteResp:
         this.messagesAfterAppend.push({ ...m, from });

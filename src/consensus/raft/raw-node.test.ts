@@ -156,15 +156,15 @@ test("there is one Ready at a time", () => {
   assert.throws(() => it.node.ready(), /two accepted Ready structs without call to Advance/);
 });
 
-test("a vote leaves only when it is durable, a request for votes at once", () => {
+test("a vote and a request for votes leave only when the term is durable", () => {
   const candidate = member([1n, 2n, 3n]);
   candidate.node.campaign();
   const asking = candidate.node.ready();
   assert.deepEqual(
-    asking.messages.map(({ type }) => type),
+    asking.messagesAfterAppend.map(({ type }) => type),
     [MESSAGE_TYPE.vote, MESSAGE_TYPE.vote],
   );
-  assert.deepEqual(asking.messagesAfterAppend, []);
+  assert.deepEqual(asking.messages, []);
   const voter = member([1n, 2n, 3n]);
   const request = { type: MESSAGE_TYPE.vote, to: 1n, from: 2n, term: 5, index: 9, logTerm: 4 };
   voter.node.step(message(request));

@@ -153,7 +153,7 @@ test("a vote restarts the election timer and is final; a pre-vote does neither",
     ["VoteResp>2", "VoteResp>3!", "VoteResp>2"],
   );
   assert.deepEqual([receive("preVote", 3n, log), pass(9)], [["PreVoteResp>3!"], []]);
-  assert.deepEqual([pass(1), pass(9)], [["PreVote>2", "PreVote>3", "PreVoteResp>1"], []]);
+  assert.deepEqual([pass(1), pass(9)], [["PreVoteResp>1", "PreVote>2", "PreVote>3"], []]);
   receive("preVoteResp", 2n, { term: 7, reject: true });
   assert.deepEqual([raft.term, raft.role], [7, "follower"]);
 });

@@ -14,6 +14,7 @@ import {
   type Message,
   type RaftConfig,
   RawNode,
+  type Ready,
   readConfChange,
   type Snapshot,
 } from "../../../src/consensus/raft/index.ts";
@@ -142,7 +143,7 @@ export class Group {
 
   processReady(id: bigint): void {
     const member = this.member(id);
-    const ready = member.node.ready();
+    const ready = inLibraryOrder(member.node.ready());
     this.transcript.write(describeReady(ready));
     const isAsync = member.config.asyncStorageWrites === true;
     if (!isAsync) {
@@ -235,6 +236,20 @@ export class Group {
       isBusy = busy.includes(true);
     }
   }
+}
+
+/**
+ * With asynchronous storage, etcd's library sends requests for votes before the write, and quord
+ * after it. This moves them forward, so that all else in those stories is still compared.
+ */
+function inLibraryOrder(ready: Ready): Ready {
+  const isRequest = ({ type }: Message): boolean =>
+    type === MESSAGE_TYPE.vote || type === MESSAGE_TYPE.preVote;
+  const messages = ready.messages.flatMap((m) => [
+    ...m.responses.filter(isRequest),
+    { ...m, responses: m.responses.filter((one) => !isRequest(one)) },
+  ]);
+  return { ...ready, messages };
 }
 
 function hasAppendWork({ appendWork }: Member): boolean {

@@ -75,8 +75,10 @@ export class Elections {
    * disk would never elect a leader. With PreVote, a term begins only if a majority is there.
    */
   tickRaft(): void {
-    const { node, preVote } = this.#options;
+    const { node, preVote, isWritingLog } = this.#options;
     const { term, softState } = node.status();
+    // A candidate's requests leave after its write, and the voters get the whole timeout from then.
+    if (softState.role === "candidate" && isWritingLog()) return;
     if (softState.lead !== NONE || this.#ledTerm === undefined) this.#ledTerm = term;
     const failed = preVote ? Math.max(0, term - this.#ledTerm - 1) : 0;
     if (++this.#ticks % Math.min(2 ** failed, BACKOFF_MAX) === 0) node.tick();

@@ -10,7 +10,7 @@ import { Elections, type ElectionsOptions } from "./elections.ts";
 import { Leadership, type LeadershipOptions } from "./leadership.ts";
 import { PreVoteOrder, withOrder } from "./pre-vote-order.ts";
 
-const DISK_MS = 2;
+const DEFAULTS = { diskMs: 2, tickMs: 100, electionMs: 1000, preVote: true };
 
 export interface Scenario {
   readonly voters: number;
@@ -26,6 +26,8 @@ export interface Scenario {
   /** How many of the voters have only raft's timeouts. */
   readonly plainVoters?: number;
   readonly preVote?: boolean;
+  /** How long a synced write takes. */
+  readonly diskMs?: number;
   readonly tickMs?: number;
   readonly electionMs?: number;
 }
@@ -57,7 +59,7 @@ export async function measure(scenario: Scenario, trials: number): Promise<Figur
 class Trial {
   readonly clock = new Clock();
   readonly random: Prng;
-  readonly settings: Scenario & { tickMs: number; electionMs: number; preVote: boolean };
+  readonly settings: Scenario & typeof DEFAULTS;
   readonly ids: bigint[];
   /** The latest term in which a leader has committed, and when it first did. */
   led = { term: 0, at: 0 };
@@ -70,7 +72,7 @@ class Trial {
   constructor(scenario: Scenario, seed: number) {
     const { voters, plainVoters = 0 } = scenario;
     this.random = new Prng(seed);
-    this.settings = { tickMs: 100, electionMs: 1000, preVote: true, ...scenario };
+    this.settings = { ...DEFAULTS, ...scenario };
     this.ids = Array.from({ length: voters }, (_, i) => BigInt(i + 1));
     const left = [...this.ids];
     const order = this.ids.flatMap(() => left.splice(this.random.below(left.length), 1));
@@ -201,6 +203,10 @@ class Voter {
     this.wake();
   }
 
+  #send(m: Message): void {
+    this.#trial.send(m.type === MESSAGE_TYPE.preVote && this.#order ? withOrder(m) : m);
+  }
+
   wake(): void {
     if (!this.node.hasReady) return;
     const trial = this.#trial;
@@ -209,11 +215,11 @@ class Voter {
     if (softState !== undefined && this.#leadership.change(softState)) this.elections?.cancel();
     if (softState?.role === "preCandidate") this.#order?.asked();
     this.#storage.append(entries);
-    if (mustSync) this.#writtenAt = Math.max(clock.now, this.#writtenAt) + DISK_MS;
+    if (mustSync) this.#writtenAt = Math.max(clock.now, this.#writtenAt) + trial.settings.diskMs;
     for (const m of messages) {
-      trial.send(m.type === MESSAGE_TYPE.preVote && this.#order ? withOrder(m) : m);
+      this.#send(m);
       for (const one of m.responses) {
-        clock.at(this.#writtenAt, () => (one.to === this.id ? this.#step(one) : trial.send(one)));
+        clock.at(this.#writtenAt, () => (one.to === this.id ? this.#step(one) : this.#send(one)));
       }
     }
     const term = this.node.log.term(this.node.log.committed)!;

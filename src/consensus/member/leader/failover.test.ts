@@ -15,6 +15,7 @@ const VARIANTS: Record<string, Partial<Scenario>> = {
   "beside two voters of etcd": { plainVoters: 2 },
   "with quick heartbeats": { tickMs: 50, electionMs: 500 },
   "with rare heartbeats": { tickMs: 500, electionMs: 2500 },
+  "on network disks": { diskMs: 20 },
   "without PreVote": { preVote: false },
 };
 

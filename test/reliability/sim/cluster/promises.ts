@@ -2,8 +2,8 @@ import type { Member } from "../../../../src/consensus/member/index.ts";
 import { MESSAGE_TYPE, type Message } from "../../../../src/wire/proto/index.ts";
 
 /**
- * Votes and entries that a member has confirmed to others. They must still be there after a power
- * loss.
+ * Votes and entries that a member has confirmed to others, and its own campaigns. They
+ * must still be there after a power loss.
  */
 export class Promises {
   #term = 0;
@@ -13,11 +13,15 @@ export class Promises {
   #index = 0;
 
   /** Notes the promises in a message that leaves. */
-  sent({ type, term, to, reject, index }: Message): void {
+  sent({ type, term, from, to, reject, index }: Message): void {
     if (reject || term < this.#term) return;
     if (type === MESSAGE_TYPE.voteResp) {
       this.#enter(term);
       this.#vote = to;
+    } else if (type === MESSAGE_TYPE.vote) {
+      // The log was written before the term, and the winner of that term may replace its end.
+      this.#enter(term);
+      this.#vote = from;
     } else if (type === MESSAGE_TYPE.appResp) {
       this.#enter(term);
       this.#index = Math.max(this.#index, index);

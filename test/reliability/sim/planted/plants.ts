@@ -21,6 +21,13 @@ const RAFT_PLANTS: readonly Plant[] = [
     "        (m.to === this.id ? this.messagesAfterAppend : this.messages).push({ ...m, from });",
   ),
   plant(
+    "campaign-before-sync",
+    "a candidate asks for votes before its term and log are durable",
+    "consensus/raft/raft.ts",
+    "      case MESSAGE_TYPE.preVote:",
+    "      case MESSAGE_TYPE.preVote: return void this.messages.push({ ...m, from });",
+  ),
+  plant(
     "pages-before-log",
     "the page file commits entries that the member's own log does not have yet",
     "storage/disk/page-file.ts",
