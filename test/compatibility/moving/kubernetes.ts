@@ -20,6 +20,11 @@ interface ConfigMap {
   readonly metadata: { readonly name: string; readonly resourceVersion: string };
 }
 
+interface WatchEvent {
+  readonly type: string;
+  readonly object: ConfigMap;
+}
+
 /** One request of a writer. Times are values of `performance.now()`. */
 export interface Write {
   readonly writer: string;
@@ -44,8 +49,10 @@ export class Kubernetes {
   paddingBytes = 0;
   /** The last acknowledged revision of each object; undefined for a deleted object. */
   readonly #expected = new Map<string, string | undefined>();
-  /** The revisions of all events of one watch, which is never opened again. */
-  readonly #watched = new Set<string>();
+  /** The type of event and the object of each acknowledged write. No two are the same. */
+  readonly #expectedEvents: string[] = [];
+  /** The events of one watch, which is never opened again. */
+  readonly #events: WatchEvent[] = [];
   readonly #name: string;
   readonly #service: Service;
   readonly #send: Send;
@@ -85,7 +92,7 @@ export class Kubernetes {
     for (const path of ["/readyz", "/api/v1/namespaces/default"])
       await eventually(() => this.#send("GET", path).then(text));
     createInterface(await this.#send("GET", `${CONFIG_MAPS}?watch=true`))
-      .on("line", (line) => this.#watched.add(JSON.parse(line).object.metadata.resourceVersion))
+      .on("line", (line) => this.#events.push(JSON.parse(line)))
       // A broken watch shows as missing events.
       .on("error", () => {});
     this.#writers = Array.from({ length: WRITERS }, (_, i) =>
@@ -120,9 +127,30 @@ export class Kubernetes {
     }
     if (!inWatch) return;
     await eventually(() => {
-      const missed = expected.filter(([, revision]) => revision && !this.#watched.has(revision));
+      const watched = new Set(this.#events.map(({ object }) => object.metadata.resourceVersion));
+      const missed = expected.filter(([, revision]) => revision && !watched.has(revision));
       assert.equal(missed.length, 0, "events that the watch has missed");
     });
+  }
+
+  /**
+   * The watch also has each deletion and each overwritten revision, once and in order. It must have
+   * begun without objects, because those come first and in any order.
+   */
+  async assertEveryEvent(): Promise<void> {
+    const expected = [...this.#expectedEvents];
+    await eventually(() => {
+      const watched = new Set(
+        this.#events.map(({ type, object }) => `${type} ${object.metadata.name}`),
+      );
+      assert.deepEqual(
+        expected.filter((event) => !watched.has(event)),
+        [],
+      );
+    });
+    const revisions = this.#events.map(({ object }) => Number(object.metadata.resourceVersion));
+    const isInOrder = revisions.every((revision, i) => i === 0 || revision > revisions[i - 1]!);
+    assert.ok(isInOrder, "the watch has events twice, or out of order");
   }
 
   async stop(): Promise<void> {
@@ -138,12 +166,17 @@ export class Kubernetes {
       const created = { metadata: { name }, data: { padding: "x".repeat(this.paddingBytes) } };
       try {
         let object: ConfigMap | undefined = await write("POST", "", created);
-        if (i % 3 === 1)
+        this.#expectedEvents.push(`ADDED ${name}`);
+        if (i % 3 === 1) {
           object = await write("PUT", `/${name}`, {
             ...object,
             data: { ...created.data, name },
           });
-        if (i % 3 === 2) object = await write("DELETE", `/${name}`).then(() => undefined);
+          this.#expectedEvents.push(`MODIFIED ${name}`);
+        } else if (i % 3 === 2) {
+          object = await write("DELETE", `/${name}`).then(() => undefined);
+          this.#expectedEvents.push(`DELETED ${name}`);
+        }
         this.#expected.set(name, object?.metadata.resourceVersion);
       } catch (error) {
         // 404 or 409 would mean that an acknowledged creation is lost. After other errors the state
