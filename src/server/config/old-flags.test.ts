@@ -66,6 +66,24 @@ test("a renamed setting does what its successor does, and a warning names the su
   }
 });
 
+test("a successor that etcd 3.5 lacks is advised only for the time after the move", async () => {
+  const list = readFileSync(join(ROOT, "test/data/old-flags.txt"), "utf8");
+  const upTo35 = new Set(list.split("\n# 3.6\n")[0]!.split("\n"));
+  const keep = /keep .* while you may move back to etcd 3\.5/;
+  for (const [name, { kind, meaning }] of OLD_FLAGS) {
+    const value = kind === "duration" ? "1s" : "1";
+    if (!upTo35.has(name) || !["flag", "gate"].includes(meaning(value).is)) continue;
+    for (const hold of ["", "3.5", "3.6", "3.7"]) {
+      const advice = line(`--${name}=${value} --max-cluster-version=${hold}`).outdated[0]!;
+      const successor = /use --([a-z-]+)/.exec(advice)![1]!;
+      assert.equal(keep.test(advice), hold < "3.6" && !upTo35.has(successor), advice);
+    }
+  }
+  for (const form of forms("experimental-initial-corrupt-check=true"))
+    assert.match((await form()).outdated[0]!, keep);
+  assert.throws(() => line("--experimental-corrupt-check-time=1s --corrupt-check-time=2s"), keep);
+});
+
 test("a removed setting is accepted where it is harmless", async () => {
   for (const old of [
     "enable-v2=false",

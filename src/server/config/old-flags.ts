@@ -45,6 +45,8 @@ const isEmpty = (value: string): boolean => value === "";
 
 const NO_V2 = "quord has no v2 API; move its clients and keys to v3, then remove the setting";
 
+const KEEP = "keep it while you may move back to etcd 3.5, and only after that ";
+
 const ONCE_EXPERIMENTAL: readonly FlagName[] = [
   "backend-bbolt-freelist-type",
   "bootstrap-defrag-threshold-megabytes",
@@ -171,6 +173,8 @@ export function translate({ values: given, originOf }: Given): Translation {
     if (meaning === undefined) values.set(name as FlagName, value);
     else old.set(name, meaning);
   }
+  // Without a hold, the cluster still has version 3.5 while one member runs that etcd.
+  const mayReturnTo35 = (values.get("max-cluster-version") || "3.5") === "3.5";
   for (const [name, meaning] of old) {
     const [isOnCommandLine, isVariable] = [
       originOf(name) === "line",
@@ -187,16 +191,27 @@ export function translate({ values: given, originOf }: Given): Translation {
       refuse("is not supported", meaning.advice);
     } else {
       const { flag, value, conflict } = setSuccessor(values, meaning);
+      const wait = mayReturnTo35 && isNeededBy35(name, flag) ? KEEP : "";
       if (conflict !== undefined) {
-        refuse(`contradicts --${flag}`, conflict);
+        refuse(
+          `contradicts --${flag}`,
+          wait ? `use the old setting alone; ${wait}${conflict}` : conflict,
+        );
         continue;
       }
       const variable = isVariable ? ` (${variableOf(flag)})` : "";
-      result.warnings.push(`${setting} is deprecated; use --${flag}=${value}${variable}`);
+      result.warnings.push(`${setting} is deprecated; ${wait}use --${flag}=${value}${variable}`);
       if (!isOnCommandLine) result.leftovers.push({ name, setting, successor: flag });
     }
   }
   return result;
+}
+
+/** Whether etcd 3.5 knows an old flag, but not its successor. etcd 3.6 knows all successors. */
+function isNeededBy35(old: string, successor: FlagName): boolean {
+  // etcd 3.5 has only the new name of the first of these, and neither name of the second.
+  const others: FlagName[] = ["backend-bbolt-freelist-type", "warning-unary-request-duration"];
+  return old.startsWith("experimental-") && !others.includes(successor);
 }
 
 /**

@@ -127,6 +127,10 @@ function checkWayBack(version: string, { maxClusterVersion }: Config): Finding[]
     ];
   }
   return maxClusterVersion === now
-    ? [ok(`the cluster stays at version ${now}, so etcd ${now} can take over again`)]
+    ? [
+        ok(
+          `the cluster stays at version ${now}, so etcd ${now} can take over again, with the flags that it had`,
+        ),
+      ]
     : [note(`set --max-cluster-version=${now}, or etcd ${now} cannot take over again`)];
 }

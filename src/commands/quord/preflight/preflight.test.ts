@@ -52,6 +52,13 @@ test("old settings are named, and a refused one does not hide the other checks",
   assert.match(await check(["--help"]), /^0 Usage/);
 });
 
+test("kubeadm's flags are to be kept while etcd 3.5 may take over again", async () => {
+  assert.match(
+    await check(["--experimental-initial-corrupt-check", "--max-cluster-version=3.5"]),
+    /note .*keep it while you may move back/,
+  );
+});
+
 test("a restore that is not finished is a stop", async () => {
   const dir = freshDir();
   mkdirSync(join(dir, ".restoring/.unfinished"), { recursive: true });
