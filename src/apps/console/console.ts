@@ -39,7 +39,8 @@ export interface ConsoleOptions {
 export interface RunningConsole {
   /** A link that signs one browser in. For a team it is the plain URL. */
   newLink(): string;
-  close(): void;
+  /** Lets the requests that are under way finish for a moment. */
+  close(): Promise<void>;
 }
 
 /** Rejects with the reason if the console would not be safe, or its port is not available. */
@@ -81,6 +82,9 @@ export async function openConsole(options: ConsoleOptions): Promise<RunningConso
   return {
     newLink: () =>
       authenticator instanceof LinkAuthenticator ? `${url}#code=${authenticator.newCode()}` : url,
-    close: () => [listener, authenticator].forEach((part) => part.close()),
+    close: async () => {
+      await listener.drain();
+      authenticator.close();
+    },
   };
 }

@@ -56,7 +56,8 @@ export interface Exchange extends RequestHead {
   /**
    * Call this for a request that has been read, and whose response may take any time. Its body no
    * longer counts towards the limit for all bodies, and the request no longer counts among the few
-   * answers that its connection works on at a time.
+   * answers that its connection works on at a time. Once its response has begun, a stopping server
+   * of HTTP/1 does not wait for it.
    */
   releaseCapacity(): void;
   /**
@@ -217,6 +218,7 @@ export class Http1Exchange extends Http1Head implements Exchange {
   }
 
   releaseCapacity(): void {
+    this.request.isLongLived = true;
     this.#body?.release();
   }
 

@@ -9,6 +9,7 @@ import {
 } from "../../wire/grpc/index.ts";
 import { BufferPool, type KeepaliveOptions, type PingPolicy } from "../../wire/http2/index.ts";
 import { DeadlineWatch, destroyAfter, endText, writeOutput } from "../../wire/sockets/index.ts";
+import type { OnOverdue } from "./drain.ts";
 import { gzip } from "./gzip.ts";
 import { Intake, SHORT_BYTES, type Worker } from "./intake.ts";
 
@@ -153,10 +154,11 @@ export class GrpcServer {
    * Asks the clients to disconnect, lets open calls finish for `graceMs`, then closes all
    * connections, which may take `HALF_CLOSED_MS` more.
    */
-  async drain(graceMs: number): Promise<void> {
+  async drain(graceMs: number, onOverdue?: OnOverdue): Promise<void> {
     for (const connection of this.#connections) connection.grpc.drain();
     this.flushAll();
     if (this.#connections.size > 0) await this.#emptied(graceMs);
+    if (this.#connections.size > 0) await onOverdue?.();
     // TCP resets a socket that is destroyed with unread input. After a GOAWAY, grpc-js reports that
     // as an internal error, which its callers do not retry. So the sockets are half-closed first.
     for (const connection of this.#connections) connection.halfClose();

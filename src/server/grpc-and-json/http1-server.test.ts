@@ -9,8 +9,11 @@ import { Http1Server } from "./http1-server.ts";
 import { Intake, type TurnBudget } from "./intake.ts";
 import type { Web } from "./web.ts";
 
-async function clientOf(t: TestContext, web: Web, turns: TurnBudget): Promise<Socket> {
-  const http = new Http1Server({ web, intake: new Intake(turns), onError: assert.ifError });
+function clientOf(t: TestContext, web: Web, turns: TurnBudget): Promise<Socket> {
+  return connectTo(t, new Http1Server({ web, intake: new Intake(turns), onError: assert.ifError }));
+}
+
+async function connectTo(t: TestContext, http: Http1Server): Promise<Socket> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     t.after(() => socket.destroy());
     socket.once("data", (head: Buffer) => http.accept(socket, head, () => {}));
@@ -65,4 +68,64 @@ test("the first head of a connection, which has a time limit, is read although o
   t.after(() => client.destroy());
   client.write(`POST /a HTTP/1.0\r\nContent-Length: 9000\r\n\r\n${"x".repeat(9000)}`);
   assert.equal((await served.promise).path, "/a");
+});
+
+const GET = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
+const LIMIT = { timeout: 60_000 };
+
+/** A server with a request that it has not answered. `received` resolves when the server closes. */
+async function underWay(
+  t: TestContext,
+  text = GET,
+): Promise<{ http: Http1Server; exchange: Exchange; received: Promise<string> }> {
+  const served = deferred<Exchange>();
+  const web = { upgrade: () => undefined, serve: served.resolve } as unknown as Web;
+  const intake = new Intake({ turnIsSpent: () => false, soon: queueMicrotask });
+  const http = new Http1Server({ web, intake, onError: assert.ifError });
+  const client = await connectTo(t, http);
+  client.write(text);
+  const received = client.toArray().then((chunks) => chunks.join(""));
+  return { http, exchange: await served.promise, received };
+}
+
+test("a drain waits for the whole answer, and serves no request after it", LIMIT, async (t) => {
+  const { http, exchange, received } = await underWay(t, GET + GET);
+  const drained = http.drain(Infinity);
+  await setImmediate();
+  exchange.respond(200, {}, "x".repeat(8_000_000));
+  await drained;
+  const [head, body] = (await received).split("\r\n\r\n");
+  assert.match(head!, /Connection: close/);
+  assert.equal(body!.length, 8_000_000);
+});
+
+test("a drain waits for a long list, and for the first answer of a stream", LIMIT, async (t) => {
+  for (const isStream of [false, true]) {
+    const { http, exchange, received } = await underWay(t);
+    if (isStream) exchange.releaseCapacity();
+    else exchange.begin(200, {});
+    const drained = http.drain(Infinity);
+    await setImmediate();
+    if (isStream) exchange.begin(200, {});
+    exchange.end();
+    await drained;
+    assert.match(await received, /\r\n0\r\n\r\n$/);
+  }
+});
+
+test("a drain waits neither for an idle connection nor for a stream", LIMIT, async (t) => {
+  const [idle, stream] = [await underWay(t), await underWay(t)];
+  idle.exchange.respond(200, {}, "");
+  stream.exchange.releaseCapacity();
+  stream.exchange.begin(200, {});
+  for (const { http, received } of [idle, stream]) {
+    await http.drain(Infinity);
+    await received;
+  }
+});
+
+test("a drain gives a stalled upload only the grace period", LIMIT, async (t) => {
+  const { http, received } = await underWay(t, "PUT / HTTP/1.0\r\nContent-Length: 9\r\n\r\n");
+  await http.drain(1);
+  assert.equal(await received, "");
 });

@@ -3,6 +3,7 @@ import { after, every, type Timer } from "../../common/timers/index.ts";
 import { Http1Connection, type Http1Request } from "../../wire/http1/index.ts";
 import { destroyAfter, endText, plainAddress, writeOutput } from "../../wire/sockets/index.ts";
 import { tlsClientOf } from "../../wire/tls/index.ts";
+import { type OnOverdue, waitWhile } from "./drain.ts";
 import { Http1Exchange } from "./exchange.ts";
 import type { Intake, Worker } from "./intake.ts";
 import type { Web } from "./web.ts";
@@ -34,6 +35,7 @@ export class Http1Server {
   readonly options: Http1ServerOptions;
   readonly #connections = new Set<SocketConnection>();
   readonly #ticker: Timer;
+  #state: "serving" | "draining" | "drained" = "serving";
   #date = "";
   #dateExpiry: Timer | undefined;
 
@@ -44,10 +46,32 @@ export class Http1Server {
 
   /** `head` is what the socket has received so far. `ready` is called at the first request. */
   accept(socket: Socket, head: Uint8Array, ready: () => void): void {
+    if (this.#state === "drained") return void socket.destroy();
     const connection = new SocketConnection(socket, this, ready);
     this.#connections.add(connection);
     socket.on("close", () => this.#connections.delete(connection));
     connection.start(head);
+  }
+
+  /** Whether a request that begins now is the last of its connection. */
+  get closesAfterAnswer(): boolean {
+    return this.options.isOneShot === true || this.#state !== "serving";
+  }
+
+  /**
+   * Lets the requests that are under way finish for `graceMs`, and then closes all connections. It
+   * does not wait for streams or idle connections. No request begins afterwards, because it could
+   * take effect without an answer.
+   */
+  async drain(graceMs: number, onOverdue?: OnOverdue): Promise<void> {
+    this.#state = "draining";
+    for (const connection of this.#connections) connection.closeAfterAnswer();
+    const isBusy = (): boolean => [...this.#connections].some((one) => one.isBusy);
+    await waitWhile(isBusy, graceMs);
+    if (isBusy()) await onOverdue?.();
+    this.#state = "drained";
+    for (const connection of this.#connections) connection.destroy();
+    this.close();
   }
 
   /** Stops the timers. Connections stay open. */
@@ -82,6 +106,7 @@ class SocketConnection implements Worker {
   #expectingSince = -1;
   /** The socket belongs to a WebSocket now. */
   #isGivenAway = false;
+  #webSocket: WebSocketExchange | undefined;
   #isEnded = false;
   #isFlushing = false;
   /**
@@ -97,7 +122,7 @@ class SocketConnection implements Worker {
     this.#ready = ready;
     this.#http = new Http1Connection({
       onRequest: (request) => {
-        if (server.options.isOneShot === true) request.closeAfter();
+        if (server.closesAfterAnswer) request.closeAfter();
         this.#serve(request);
       },
       wantsFlush: () => this.#flushSoon(),
@@ -112,6 +137,22 @@ class SocketConnection implements Worker {
     this.#socket.on("end", this.#onEnd);
     this.#socket.on("close", this.#onClose);
     this.#onData(head);
+  }
+
+  /**
+   * Whether closing the socket now could cost the client an answer. After the last answer, that is
+   * so until the client closes its side: see `FIRST_FLIGHT_BYTES`.
+   */
+  get isBusy(): boolean {
+    return this.#webSocket?.owesAnswer ?? (this.#http.owesAnswer || this.#http.isOver);
+  }
+
+  closeAfterAnswer(): void {
+    this.#http.closeAfterAnswer();
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
   }
 
   // --- Worker ------------------------------------------------------------------------------------
@@ -223,6 +264,7 @@ class SocketConnection implements Worker {
     const first = request.takeOver();
     this.#giveAway();
     const socket = new WebSocketExchange(exchange, this.#socket, handshake);
+    this.#webSocket = socket;
     web.serveSocket(socket);
     socket.start(first, intake);
   }

@@ -1,6 +1,7 @@
 /** Takes the requests of clients off their connections: gRPC, JSON, WebSockets and plain pages. */
 export { Access, apiCorsFields, hasKnownHost, isFromPage } from "./access.ts";
 export { TOO_MANY_BODIES, uploads } from "./body.ts";
+export { DRAIN_MS, type OnOverdue, waitWhile } from "./drain.ts";
 export {
   type Exchange,
   type Fields,

@@ -132,6 +132,11 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
     if (this.#input.length > 0) this.#socket.pause();
   }
 
+  /** Whether the method takes one request, so that the connection closes after the answer. */
+  get owesAnswer(): boolean {
+    return this.#body !== undefined;
+  }
+
   get bufferedBytes(): number {
     return this.#socket.writableLength;
   }

@@ -17,9 +17,11 @@ import { tlsClientOf } from "../../wire/tls/index.ts";
 import type { Connections } from "../api/index.ts";
 import { type Config, startError } from "../config/index.ts";
 import {
+  DRAIN_MS,
   type GrpcServer,
   Http1Server,
   Http2Exchange,
+  type OnOverdue,
   Web,
   type WebOptions,
 } from "../grpc-and-json/index.ts";
@@ -132,6 +134,13 @@ export class ClientPorts {
   stop(): void {
     for (const port of this.#options.openPorts.values()) port.close();
     for (const listener of this.#listeners) listener.stop();
+  }
+
+  /** Lets the requests of all protocols finish for a moment, and then ends every connection. */
+  async drain(onOverdue: OnOverdue): Promise<void> {
+    const servers = [this.#options.grpc, ...this.#servers];
+    await Promise.all(servers.map((server) => server.drain(DRAIN_MS, onOverdue)));
+    this.close();
   }
 
   /** Ends every connection. */

@@ -7,6 +7,7 @@ import { type Config, GRPC_OVERHEAD_BYTES } from "../config/index.ts";
 import type { Sources } from "../monitoring/index.ts";
 import { callType, GrpcServer, Intake } from "../grpc-and-json/index.ts";
 import { ClientPorts, type PortsOptions } from "./client-ports.ts";
+import { HttpCalls } from "./http-calls.ts";
 import { clientTurnBudget, withOvertime } from "./turn-budget.ts";
 import type { KvServer } from "./kv-server.ts";
 import { newWebs } from "./web.ts";
@@ -24,6 +25,7 @@ export interface FrontendOptions
 export interface Frontend {
   readonly grpc: GrpcServer;
   readonly ports: ClientPorts;
+  readonly httpCalls: HttpCalls;
   readonly loop: LoopMeter;
 }
 
@@ -56,7 +58,8 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
   );
   const parts = { member, network, grpc, hub, stats, requests, policies, shareRefusals, audit };
   const sources = { ...parts, config, loop, memory, situation, identities };
-  const webs = newWebs({ sources, onCall, logger, onError });
+  const httpCalls = new HttpCalls();
+  const webs = newWebs({ sources, onCall: httpCalls.around(onCall), logger, onError });
   const ports = new ClientPorts({
     ...options,
     grpc,
@@ -64,7 +67,7 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
     web: webs.client,
     metricsWeb: webs.metrics,
   });
-  return { grpc, ports, loop };
+  return { grpc, ports, httpCalls, loop };
 }
 
 function grpcOptions(config: Config, member: Member) {

@@ -13,6 +13,8 @@ import { PeerPort, type PeerPortOptions } from "./peer-port.ts";
 /** Connections between this member and the others: its peer ports, and the links that it opens. */
 export class Links {
   readonly guard: DirectoryGuard;
+  /** Whether `removed` has resolved. */
+  isRemoved = false;
   readonly #config: Config;
   readonly #logger: Logger;
   readonly #identity: TlsIdentity;
@@ -119,7 +121,10 @@ export class Links {
     return this.#removal.promise;
   }
 
-  readonly remove = (): void => this.#removal.resolve();
+  readonly remove = (): void => {
+    this.isRemoved = true;
+    this.#removal.resolve();
+  };
 
   /** Starts to answer other members. */
   serve(): void {

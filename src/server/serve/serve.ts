@@ -1,15 +1,16 @@
 import { spareMemory } from "../../common/base/index.ts";
 import { Descriptor } from "../../common/command-line/index.ts";
 import type { Logger, LoopMeter } from "../../common/observe/index.ts";
-import { every, type Timer } from "../../common/timers/index.ts";
+import { every, sleep, type Timer } from "../../common/timers/index.ts";
 import type { CallHandler } from "../../wire/grpc/index.ts";
+import { fail } from "../../wire/proto/index.ts";
 import { prepareDataDir } from "../../storage/disk/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { askVersions, type Bootstrap, bootstrap, checkVersions } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
 import type { Damage } from "../data-dir/index.ts";
-import { uploads } from "../grpc-and-json/index.ts";
+import { uploads, waitWhile } from "../grpc-and-json/index.ts";
 import type { LinksPort, Situation } from "../members-file/index.ts";
 import {
   nameFields,
@@ -49,8 +50,13 @@ import { openTracer } from "./traces.ts";
  */
 const LOOP_METER_MS = 250;
 
-/** How long a stopping server waits for open calls. */
-const DRAIN_MS = 500;
+/**
+ * How long a stop may wait for proposed writes, counted from its start. It leaves most of the
+ * process's 10 s for closing the files.
+ */
+const STOP_WRITES_MS = 3000;
+/** The time in which the last answers of a stopping server are encoded and written. */
+const LAST_ANSWERS_MS = 20;
 
 export interface Running {
   /** Resolves when clients are served, or when the member stops before that. */
@@ -159,7 +165,7 @@ export async function serve(
     stop: async () => {
       logger.info("closing etcd server", nameFields(config));
       unwatchFiles();
-      await ending.race(server.stop(() => endCalls(frontend, links)));
+      await ending.race(stopServer(server, frontend, links));
       cutOff(frontend, links);
       await links.guard.saved();
       await Promise.all([tracer?.close(), audit.close()]);
@@ -190,12 +196,26 @@ function loggingHeaders(onCall: CallHandler): CallHandler {
   return withHeaderLog(onCall, process.env["GODEBUG"], (text) => stderr.write(text));
 }
 
-async function endCalls({ grpc, ports, loop }: Frontend, links: Links): Promise<void> {
-  loop.stop();
-  ports.stop();
-  links.stop();
-  await grpc.drain(DRAIN_MS);
-  ports.close();
+/** Stops the member after the requests that are under way have their answers. */
+function stopServer(server: KvServer, frontend: Frontend, links: Links): Promise<void> {
+  const { member } = server;
+  const { ports, httpCalls, loop } = frontend;
+  const writesEndMs = performance.now() + STOP_WRITES_MS;
+  // A slow disk can take longer than the grace period. A member that is removed or has no leader
+  // would wait in vain, and keep its clients from trying another one.
+  const expectsResults = (): boolean =>
+    member.pendingProposals > 0 && member.hasLeader && !links.isRemoved;
+  return server.stop(async () => {
+    loop.stop();
+    ports.stop();
+    links.stop();
+    await ports.drain(async () => {
+      await waitWhile(expectsResults, writesEndMs - performance.now());
+      // The other members may still apply a write, and a timeout says that the outcome is unknown.
+      await httpCalls.endAll(fail("timeout"));
+      await sleep(LAST_ANSWERS_MS);
+    });
+  });
 }
 
 /** Closes all ports and connections at once. Clients see their open calls end as unavailable. */

@@ -80,6 +80,21 @@ export class Http1Connection implements RequestPorts {
     return this.#body !== undefined || this.#headBytes > 0;
   }
 
+  /**
+   * Whether a request is being received, served or answered. A stream that has begun does not
+   * count, because it may never end.
+   */
+  get owesAnswer(): boolean {
+    const request = this.#request;
+    if (request !== undefined) return !(request.isLongLived && request.hasBegun);
+    return this.isExpecting || this.isFull || this.bufferedBytes > 0;
+  }
+
+  /** Makes the request that is being served, if there is one, the last of this connection. */
+  closeAfterAnswer(): void {
+    this.#request?.closeAfter();
+  }
+
   /** Whether the socket should not be read: there is input that waits. */
   get isFull(): boolean {
     return this.#input.length > 0;

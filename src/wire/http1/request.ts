@@ -27,6 +27,10 @@ export class Http1Request {
   #isChunked = false;
   #isOpen = true;
   isPaused = false;
+  /** Whether the head of an answer in parts was written. */
+  hasBegun = false;
+  /** The handler sets this if the answer may take any time, as that of a watch does. */
+  isLongLived = false;
   /** Called with each part of the body. The bytes do not change afterwards. */
   onData: (bytes: Uint8Array) => void = () => {};
   /** Called at the end of the body. `problem` says why the body is incomplete or malformed. */
@@ -77,6 +81,7 @@ export class Http1Request {
   /** Begins an answer in parts. Call `write` for each part, then `end`. */
   begin(status: number, fields: Fields): void {
     if (!this.#isOpen) return;
+    this.hasBegun = true;
     this.#isChunked = this.head.minor > 0 && this.#hasBody;
     // HTTP/1.0 has no chunks: the end of the connection ends the answer.
     if (this.head.minor === 0) this.#closes = true;

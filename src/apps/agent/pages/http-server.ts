@@ -25,7 +25,8 @@ export class HttpServer implements Running {
   readonly #options: HttpOptions;
   readonly #secure: Secure | undefined;
   readonly #intake = new Intake(clientTurnBudget({ pendingProposals: 0 }));
-  readonly #open: { close(): void }[] = [];
+  readonly #listeners: { drain(): Promise<void> }[] = [];
+  readonly #apis: { close(): void }[] = [];
 
   private constructor(options: HttpOptions, agent: AgentContext) {
     const { logger } = agent;
@@ -57,7 +58,8 @@ export class HttpServer implements Running {
   }
 
   async close(): Promise<void> {
-    for (const each of this.#open.splice(0)) each.close();
+    await Promise.all(this.#listeners.splice(0).map((listener) => listener.drain()));
+    for (const api of this.#apis.splice(0)) api.close();
   }
 
   async #listen(address: Address): Promise<void> {
@@ -79,9 +81,9 @@ export class HttpServer implements Running {
     const web = new Web({ pages, httpApi, onError });
     const secure = address.kind === "tcp" ? this.#secure : undefined;
     const options = { web, secure, connectionsMax: CONNECTIONS_MAX, onError };
-    this.#open.push(httpApi);
+    this.#apis.push(httpApi);
     const listener = await listenHttp1(address, options, this.#intake);
-    this.#open.unshift(listener);
+    this.#listeners.push(listener);
     const bound = address.kind === "tcp" ? { ...address, port: listener.port } : address;
     logger.info("serving HTTP", { address: placeOf(bound) });
   }

@@ -5,6 +5,7 @@ import { tlsClientOf } from "../../../wire/tls/index.ts";
 import { keepAlive } from "../../../server/config/index.ts";
 import { clientTurnBudget } from "../../../server/serve/index.ts";
 import {
+  DRAIN_MS,
   GrpcServer,
   Http1Server,
   Http2Exchange,
@@ -17,8 +18,6 @@ import type { ProxyFlags } from "./flags.ts";
 
 /** grpc-go's limit for requests, which etcd's proxy keeps. */
 const MESSAGE_BYTES = 4 * 1024 * 1024;
-/** How long a stopping proxy waits for open calls. */
-const DRAIN_MS = 500;
 
 interface PortOptions {
   readonly pages: Pages;
@@ -85,7 +84,7 @@ export class ProxyPorts {
   /** Accepts no more connections, lets open calls finish for a moment, and closes the rest. */
   async drain(): Promise<void> {
     for (const listener of this.#listeners) listener.stop();
-    await this.#grpc.drain(DRAIN_MS);
-    for (const each of [...this.#listeners, ...this.#http1]) each.close();
+    await Promise.all([this.#grpc, ...this.#http1].map((server) => server.drain(DRAIN_MS)));
+    for (const listener of this.#listeners) listener.close();
   }
 }

@@ -58,7 +58,7 @@ quordctl console --user=alice --read-only`,
     // of links.
     if (takesEnter) printLinks(ctl, running).catch(() => {});
     await stopped;
-    running.close();
+    await running.close();
   },
 });
 
