@@ -17,10 +17,13 @@ const TEST_MS_MAX = 180_000;
 const SHOWN_CHARACTERS = 200_000;
 
 /**
- * This test of the server makes its load by starting the tool 1,000 times within 30 s, which two
- * cores cannot do with Node. It therefore gets etcdctl.
+ * These tests of the server make their load by starting the tool, 1,000 times within 30 s and 400
+ * times within 40 s, which two cores cannot do with Node. They therefore get etcdctl.
  */
-const NEEDS_ETCDCTL = "TestEtcdHealthyWithTinySnapshotCatchupEntries";
+const NEEDS_ETCDCTL: ReadonlySet<string> = new Set([
+  "TestEtcdHealthyWithTinySnapshotCatchupEntries",
+  "TestCtlV3AuthCertCNWithWithConcurrentOperation",
+]);
 
 const { values } = parseArgs({
   options: {
@@ -52,7 +55,7 @@ function serverWithEtcdctl(): string {
 async function runTest(name: string): Promise<Result> {
   const reason = EXCLUSIONS.e2e[name];
   if (reason !== undefined) return { outcome: "skipped", reason: `left out of e2e: ${reason}` };
-  const programs = name === NEEDS_ETCDCTL ? serverWithEtcdctl() : commands;
+  const programs = NEEDS_ETCDCTL.has(name) ? serverWithEtcdctl() : commands;
   const run = { suite, programs, lastRelease, only: `^${name}$`, timeoutMs: TEST_MS_MAX };
   const { output } = await runSuite(run);
   // The exit status does not count: it is 1 after each test that leaves a server stopping.
