@@ -15,6 +15,7 @@ const FILES = {
   "shop.properties": "# shop\ndb.port = 5432\nmotto: gr\\u00fc\\\n  n\n",
   "shop.toml": 'hosts = ["a", "b"]\n[db]\nport = 5432\n',
   "shop.ini": "; shop\n[db]\nport = 5432\n",
+  "profiles.yaml": "port: 1\n---\nspring.config.activate.on-profile: prod\nport: 2\n",
   "consul.json": '[{"key": "shop/port", "flags": 0, "value": "ODA="}]',
   "access.yaml": "roles: {shop: {readWrite: [shop/], read: [{key: motd}]}}\n",
   "policy.yaml":
@@ -138,6 +139,14 @@ const LINES: ByRelease<string> = {
     ),
     "quordctl import consul.json --strip-prefix shop/ --prefix consul/ && quordctl get consul/ --prefix",
     "quordctl get shop/ --prefix -w json > dump.json && quordctl import dump.json --strip-prefix shop/ --prefix dumped/ && quordctl get dumped/ --prefix",
+  ],
+  "677c4165": [
+    "quordctl export toml/ --format properties",
+    ...["spring", "quarkus"].map(
+      (name) => `quordctl run --env toml/ --for ${name} -- env | grep 5432`,
+    ),
+    "quordctl import profiles.yaml --profile prod --prefix prod/ && quordctl get prod/ --prefix",
+    "quordctl import shop.toml --in-parts --prefix parts/ && quordctl get parts/ --prefix",
   ],
 };
 

@@ -2,7 +2,7 @@
  * Checks the two promises of a release: programs that were written for it keep working, and what it
  * stored opens whole. Each part runs on every release that has its feature, and on today's build.
  *
- *   npm run suite -- releases [--quick] [--seed N] [--part NAME,...]
+ *   npm run suite -- releases [--quick] [--seed N] [--part NAME,...] [--no-memory-limit]
  *                             [--release COMMIT,...] [--as COMMIT] [--verbose]
  *
  * `--quick` takes only the last release, the main parts and fewer inputs. `--as` puts a release in
@@ -23,12 +23,17 @@ const { values } = parseArgs({
     quick: { type: "boolean", default: false },
     seed: { type: "string", default: String(Date.now() % 1_000_000) },
     verbose: { type: "boolean", default: false },
+    "no-memory-limit": { type: "boolean", default: false },
     part: { type: "string" },
     release: { type: "string" },
     as: { type: "string" },
   },
 });
-const options: Options = { isQuick: values.quick, seed: Number(values.seed) };
+const options: Options = {
+  isQuick: values.quick,
+  fillsMemory: !values.quick && !values["no-memory-limit"],
+  seed: Number(values.seed),
+};
 const parts =
   chosen(values.part, PARTS, ({ name }) => name) ?? (values.quick ? QUICK_PARTS : PARTS);
 const releases = chosen(values.release, RELEASES, String) ?? RELEASES.slice(values.quick ? -1 : 0);

@@ -9,6 +9,8 @@ export type Results = ReadonlyMap<string, string>;
 
 export interface Options {
   readonly isQuick: boolean;
+  /** Whether `capacity` also fills the memory, which takes long and varies between runs. */
+  readonly fillsMemory: boolean;
   readonly seed: number;
 }
 

@@ -17,7 +17,14 @@ import {
   LAST_LISTS,
   REGISTRATIONS,
 } from "./stored/of-clients.ts";
-import { DATA_DIR, LISTED_CLUSTER, REPLAYED_WAL, REPLICAS, SNAPSHOT } from "./stored/of-members.ts";
+import {
+  CLAIM,
+  DATA_DIR,
+  LISTED_CLUSTER,
+  REPLAYED_WAL,
+  REPLICAS,
+  SNAPSHOT,
+} from "./stored/of-members.ts";
 import {
   CHECKSUMS,
   DAMAGE,
@@ -43,6 +50,7 @@ export const PARTS: readonly Part[] = [
   REPLAYED_WAL,
   SNAPSHOT,
   LISTED_CLUSTER,
+  CLAIM,
   REPLICAS,
   CHECKSUMS,
   DAMAGE,

@@ -9,7 +9,7 @@ const OLDEST_SECTION = "0.9.1";
 
 test("the suite has each version of the changelog, in its order", () => {
   const sections = Array.from(CHANGELOG.matchAll(/^## (.*)$/gm), ([, title]) => title);
-  const versions = VERSIONS.map(({ version }) => version);
+  const versions = VERSIONS.flatMap(({ version }) => version ?? []);
   const checked = versions.slice(versions.indexOf(OLDEST_SECTION)).toReversed();
   // The first section may be today's build, and a commit cannot contain its own hash.
   assert.deepEqual(checked, sections[0] === checked[0] ? sections : sections.slice(1));

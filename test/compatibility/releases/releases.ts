@@ -12,6 +12,8 @@ export const VERSIONS = [
   { commit: "7d46c9a0", version: "0.9.1" },
   { commit: "7d836e23", version: "1.0.0" },
   { commit: "d201de1a", version: "1.1.0" },
+  // This build reports 1.1.0, and has most changes of 1.2.0.
+  { commit: "677c4165", version: undefined },
 ] as const;
 
 export type Release = (typeof VERSIONS)[number]["commit"];

@@ -32,9 +32,9 @@ export const CAPACITY: Part = {
   },
 };
 
-function scenariosFor(release: Build, { isQuick }: Options): Scenario[] {
+function scenariosFor(release: Build, { fillsMemory }: Options): Scenario[] {
   const known = CLIENTS.filter(({ since }) => isSince(release.name, since));
-  return (isQuick ? [QUOTA] : [QUOTA, MEMORY]).flatMap((limit) =>
+  return (fillsMemory ? [QUOTA, MEMORY] : [QUOTA]).flatMap((limit) =>
     limit.items.flatMap((item) => known.map((clients) => ({ limit, item, clients }))),
   );
 }

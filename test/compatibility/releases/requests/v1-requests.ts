@@ -70,4 +70,5 @@ export const V1_REQUESTS: ByRelease<Ask> = {
     get("policies"),
     get("usage?prefix=shop/"),
   ],
+  "677c4165": [get("keys/shop/.properties")],
 };

@@ -92,6 +92,25 @@ async function startListed(fixture: Fixture): Promise<void> {
   await fixture.start(last!, `${CTL} endpoint health`);
 }
 
+/** An empty member keeps the id that it has drawn, and a copy under another name does not get it. */
+export const CLAIM: Part = storedPart({
+  name: "claim",
+  since: "677c4165",
+  accepted: [],
+  async write(fixture) {
+    fixture.write({ members: "m1=http://127.0.0.1:2380\nm2=http://127.0.0.2:2380\n" });
+    await fixture.start(
+      "quord --name m1 --members-file members",
+      "test -f m1.etcd/member/wal/member-claim",
+    );
+  },
+  async read(fixture) {
+    await fixture.run("cp -a m1.etcd m2.etcd");
+    await startReady(fixture, [1, 2]);
+    await fixture.show("quordctl member list | grep m1", "quordctl member list | wc -l");
+  },
+});
+
 const ROLES = ["", "follower", "replica", "replica"];
 
 /** The second replica is beyond `--max-learners`. A replica must also start without the voters. */
