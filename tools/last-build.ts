@@ -7,7 +7,7 @@ import { withSlashes } from "./paths.ts";
 import { TEST_FILE } from "./test-files.ts";
 
 const DIGEST_FILE = "dist/sources.sha256";
-const INPUTS = ["{src,tools}/**/*.*", "bin/quord", "package*.json", "tsconfig.json"];
+const INPUTS = ["{src,tools}/**/*", "bin/quord", "package*.json", "tsconfig.json"];
 const CHECKING_TOOLS = /^tools\/(interop|mutants|runtime|suites|tests|tidy)\//;
 
 const isNeverRead = (path: string): boolean => TEST_FILE.test(path) || CHECKING_TOOLS.test(path);
@@ -17,12 +17,15 @@ export function isBuildInput(path: string): boolean {
   return INPUTS.some((glob) => matchesGlob(path, glob)) && !isNeverRead(path);
 }
 
-/** A digest of the names and contents of all files that the build may read. */
-export function digestOfSources(root: string): string {
+/** A digest of the names and contents of all files that the build may read, after `filter`. */
+export function digestOfSources(
+  root: string,
+  filter = (_path: string, content: Buffer): Buffer => content,
+): string {
   const hash = createHash("sha256");
   for (const path of globSync(INPUTS, { cwd: root }).map(withSlashes).sort()) {
     if (isNeverRead(path) || !statSync(join(root, path)).isFile()) continue;
-    const content = readFileSync(join(root, path));
+    const content = filter(path, readFileSync(join(root, path)));
     hash.update(`${path} ${content.length}\n`).update(content);
   }
   return hash.digest("hex");

@@ -18,6 +18,13 @@ function passagesOf(version: string): Record<string, readonly string[]> {
   };
 }
 
+/** The content of a file without the passages that state this version. */
+export function withoutVersion(path: string, content: Buffer, version: string): Buffer {
+  const passages = passagesOf(version)[path];
+  if (passages === undefined) return content;
+  return Buffer.from(passages.reduce((text, one) => text.replaceAll(one, ""), String(content)));
+}
+
 /** The new texts by their paths. Throws if the version is no later one, or a file disagrees. */
 export function raised(version: string, read: (path: string) => string): Map<string, string> {
   const current: string = JSON.parse(read("package.json")).version;

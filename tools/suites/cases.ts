@@ -36,6 +36,7 @@ const SAMPLE: Readonly<Record<string, readonly string[]>> = {
   moving: ["kubeadm-flags"],
   people: ["folder-marker-stops-the-program"],
   regressions: ["root-password-in-the-log"],
+  release: ["keys-only-hides-the-lease"],
   requests: ["password-in-latin1"],
   sites: ["mirror-restart-misses-deletes"],
   tenants: ["schema-of-draft-7"],

@@ -4,14 +4,18 @@
  *
  *   npm run suite -- [NAME [ARGUMENT...]]
  *   npm run suite -- samples [[--except] NAME...]   what must pass before a change lands
+ *   npm run suite -- gate [[--except] NAME...]      what must pass before a release
  *   npm run suite -- all [[--except] NAME...]       each suite whole, with today's seeds
+ *   npm run suite -- record                         the last pass of each suite in these three
  *   npm run bench -- [NAME [ARGUMENT...]]
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { buildIfStale } from "../last-build.ts";
+import { runGate } from "./gate.ts";
 import { runAll } from "./nightly.ts";
+import { lastPasses, RECORD_FILE, rowsOf } from "./record.ts";
 import { runSamples } from "./samples.ts";
 import { BENCHMARKS, findSuite, type Groups, type Suite, SUITES } from "./table.ts";
 
@@ -36,13 +40,18 @@ if (suite !== undefined) {
     process.exit(spawnSync(process.execPath, argv, { stdio: "inherit" }).status ?? 1);
   // The suite takes the place of this process, so that signals and the exit status are its own.
   process.execve!(process.execPath, [process.execPath, ...argv]);
-} else if (script === "suite" && (name === "samples" || name === "all")) {
+} else if (script === "suite" && (name === "samples" || name === "gate" || name === "all")) {
   buildIfStale(ROOT);
-  const run = name === "all" ? runAll : runSamples;
+  const run = { samples: runSamples, gate: runGate, all: runAll }[name];
   process.exitCode = (await run(args)) ? 0 : 1;
+} else if (script === "suite" && name === "record") {
+  const names = Object.values(SUITES).flatMap((suites) => suites.map((one) => one.name));
+  console.log(lastPasses(names, rowsOf(RECORD_FILE)).join("\n"));
 } else {
   console.log(`Usage: npm run ${script} -- NAME [ARGUMENT...]\n\n${listOf(groups)}\n`);
   console.log('Times are rough. The last column is what a run needs; "etcd": npm run interop.');
+  if (script === "suite")
+    console.log("Several suites at once: samples, gate, all. Their results: record.");
   if (name !== undefined) console.error(`\nThere is no ${JSON.stringify(name)}.`);
   process.exitCode = name === undefined ? 0 : 2;
 }

@@ -1,10 +1,10 @@
 /** Fixed samples of the long checks. `.ci/run` runs them. */
 import { availableParallelism } from "node:os";
 import { ENGINE_FLAGS } from "../tests/engine-flags.ts";
-import { runChosen } from "./runs.ts";
+import { chosen, runEach } from "./runs.ts";
 
 /**
- * Names with arguments. No sample judges a real delay; such checks belong to the night.
+ * Names with arguments. No sample judges a real delay; such checks belong to the survey.
  * The longest come first, so that no core is idle at the end.
  */
 export const SAMPLES: readonly string[] = [
@@ -46,8 +46,8 @@ const LANES = Math.ceil(1.5 * availableParallelism());
 /** A sample that hangs fails after this time. */
 const DEADLINE_MS = 30 * 60_000;
 
-/** Runs the samples that `args` choose, as in `runChosen`. Resolves with whether none failed. */
+/** Runs the samples that `args` choose, as in `chosen`. Resolves with whether none failed. */
 export function runSamples(args: readonly string[]): Promise<boolean> {
   const options = { lanes: LANES, deadlineMs: DEADLINE_MS, engineFlags: ENGINE_FLAGS };
-  return runChosen(SAMPLES, args, options);
+  return runEach(chosen(SAMPLES, args), options);
 }

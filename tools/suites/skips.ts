@@ -18,7 +18,7 @@ const ACCEPTED: Readonly<Record<string, string>> = {
 const REPORTS: readonly RegExp[] = [
   // A suite or a tool prints this word, also for one of its parts. `say` puts the time before it.
   /^(?:\d+\.\d s +)?skipped\b/,
-  // `runs.ts` prints this verdict for the exit status 77.
+  // `runs.ts` prints this verdict for the exit status 77, and after one of the other reports.
   /^== .*: skipped in \d+ s$/,
   // node:test marks a skipped test, a failing "todo" and an empty one in these ways.
   /^[﹣⚠] /,
@@ -33,6 +33,13 @@ export function skipsIn(output: string): string[] {
     .filter((line) => REPORTS.some((report) => report.test(line)));
 }
 
+const reasonFor = (skip: string): string | undefined =>
+  Object.entries(ACCEPTED).find(([part]) => skip.includes(part))?.[1];
+
+export function unlistedSkipsIn(output: string): string[] {
+  return skipsIn(output).filter((skip) => reasonFor(skip) === undefined);
+}
+
 async function main(): Promise<void> {
   const skips: string[] = [];
   for await (const line of createInterface({ input: process.stdin })) {
@@ -40,7 +47,7 @@ async function main(): Promise<void> {
     skips.push(...skipsIn(line));
   }
   for (const skip of skips) {
-    const reason = Object.entries(ACCEPTED).find(([part]) => skip.includes(part))?.[1];
+    const reason = reasonFor(skip);
     if (reason === undefined) {
       console.log(`FAILED: tools/suites/skips.ts does not list this skip: ${skip}`);
       process.exitCode = 1;

@@ -34,10 +34,10 @@ test("without a name the command lists what there is, and a wrong name is an err
   assert.equal(run(["suite", "samples", "orakel"]).status, 1);
 });
 
-test("a suite's exit status is the command's, and a skipped sample is reported", () => {
+test("a suite's exit status is the command's, and a skipped sample fails", () => {
   const env = { ...process.env, QUORD_INTEROP_BIN: join(ROOT, "absent") };
   assert.equal(run(["suite", "stories"], env).status, 77);
   const { status, stdout } = run(["suite", "samples", "stories"], env);
-  assert.equal(status, 0);
+  assert.equal(status, 1);
   assert.match(skipsIn(stdout)[0]!, /^== stories: skipped/);
 });

@@ -122,6 +122,7 @@ export const SUITES: Groups = {
   ]),
   "Does it work as it is shipped?": table("test/packaging", [
     ["install-check", "install.ts", 1, "", "installation from git and from a package"],
+    ["newest-node", "newest-node.ts", 1, "", "the embedded Node.js against the registry"],
     ["managers", "package/managers.ts", 10, "curl, root", "npm, pnpm, Yarn, Bun; five Node.js"],
     ["readme", "package/root-readme.ts", 1, "curl, root", "the commands of the READMEs"],
     ["examples", "package/main.ts", 2, "root", "examples, types, pnpm, three Node.js"],

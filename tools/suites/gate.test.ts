@@ -1,0 +1,106 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { test } from "node:test";
+import { ROOT } from "../../test/lib/binaries.ts";
+import { freshDir } from "../../test/lib/processes.ts";
+import { raised } from "../publish/raise-version.ts";
+import { GATE, seeded, summaryOf, unpassed } from "./gate.ts";
+import { append, digestOfRelease, lastPasses, nameOf, type Row, rowsOf } from "./record.ts";
+import { verdictOf } from "./runs.ts";
+import { usageOf } from "./seeds.ts";
+import { findSuite, SUITES } from "./table.ts";
+
+const [SOURCES, OTHER] = ["00ff0000", "01000000"];
+
+function rowOf(run: string, verdict: Row["verdict"], sources = SOURCES): Row {
+  return { run: seeded(run, sources), verdict, sources, seconds: 7, at: "2030-01-02T03:04:05Z" };
+}
+
+test("the gate has every suite that the guarantees cite", () => {
+  const page = readFileSync(join(ROOT, "docs/guarantees.md"), "utf8");
+  const namesIn = (text: string): string[] =>
+    Array.from(text.matchAll(/`([^`]+)`/g), ([, run]) => nameOf(run!));
+  const rows = page.split("\n").filter((line) => line.startsWith("|"));
+  const inTables = rows.flatMap((row) => namesIn(row.split("|").at(-2)!));
+  assert.ok(inTables.includes("sim"));
+  const inText = namesIn(page).filter((name) => findSuite(SUITES, name));
+  for (const name of [...inTables, ...inText]) assert.ok(GATE.map(nameOf).includes(name), name);
+});
+
+test("each flag of the gate is one of its suite", () => {
+  for (const run of GATE) {
+    for (const flag of run.match(/--\S+/g) ?? [])
+      assert.ok(usageOf(nameOf(run)).includes(flag), run);
+  }
+});
+
+test("the sources decide the seeds", () => {
+  assert.equal(seeded("sim --copies", SOURCES), "sim --from 2550000 --copies");
+  assert.equal(seeded("crash", OTHER), "crash --seed 256");
+});
+
+test("the gate resumes with all whose last result on these sources is not a pass", () => {
+  const file = join(freshDir(), "record");
+  assert.deepEqual(unpassed(GATE, SOURCES, rowsOf(file)), GATE);
+  append(file, rowOf("crash", "passed"));
+  append(file, rowOf("crash", "FAILED"));
+  append(file, rowOf("files", "skipped"));
+  append(file, rowOf("explore", "passed", OTHER));
+  append(file, rowOf("cuts --quick", "passed"));
+  appendFileSync(file, '\n{"sources":"00');
+  append(file, rowOf("sim", "passed"));
+  const left = GATE.filter((run) => run !== "sim");
+  assert.deepEqual(unpassed(GATE, SOURCES, rowsOf(file)), left);
+});
+
+test("the summary passes only with every run, and keeps earlier failures in sight", () => {
+  const rows = [rowOf("crash", "FAILED"), ...GATE.map((run) => rowOf(run, "passed"))];
+  assert.match(summaryOf(SOURCES, rows), /crash --seed 255 {2}\(earlier failures: 1\).*: passed$/s);
+  assert.match(summaryOf(SOURCES, rows.slice(0, -1)), /NOT passed: 1 of \d+ runs are left$/);
+});
+
+test("a run that hangs, or leaves out a part, has not passed", () => {
+  assert.equal(verdictOf({ status: 0, output: "files: 0 failed, 0 skipped\n" }), "passed");
+  assert.equal(verdictOf({ status: 0, output: "  3.1 s  skipped: no etcd 3.6\n" }), "skipped");
+  assert.equal(verdictOf({ status: null, output: "" }), "FAILED");
+});
+
+test("a new version, page or test keeps the digest, and a change of the product does not", () => {
+  const root = freshDir();
+  const write = (path: string, text: string): void => {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  };
+  const read = (path: string): string =>
+    path === "CHANGELOG.md" ? "## Unreleased\n" : readFileSync(join(ROOT, path), "utf8");
+  const next = raised("99.0.0", read);
+  for (const path of next.keys()) write(path, read(path));
+  const before = digestOfRelease(root);
+  for (const [path, text] of next) write(path, text);
+  for (const path of ["docs/a.md", "src/a.test.ts", "test/a.ts"]) write(path, "new");
+  assert.equal(digestOfRelease(root), before);
+  appendFileSync(join(root, "src/common/command-line/version.ts"), "\n");
+  assert.notEqual(digestOfRelease(root), before);
+});
+
+test("the record shows the last pass of each suite, with its duration", () => {
+  const rows = [rowOf("sim", "passed", OTHER), rowOf("sim", "passed"), rowOf("cuts", "FAILED")];
+  assert.deepEqual(lastPasses(["sim", "cuts"], rows), [
+    "2030-01-02  00ff0000      7 s  sim --from 2550000",
+    "never                          cuts",
+  ]);
+});
+
+test("without etcd, or on another program, the gate fails before its first run", () => {
+  const causes = { QUORD_INTEROP_BIN: /etcd not found/, QUORD_BIN: /QUORD_BIN names another/ };
+  for (const [name, cause] of Object.entries(causes)) {
+    const env = { ...process.env, [name]: join(freshDir(), "absent") };
+    const args = [join(import.meta.dirname, "main.ts"), "suite", "gate"];
+    const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8", env });
+    assert.equal(status, 1);
+    assert.match(stdout, cause);
+    assert.doesNotMatch(stdout, /^==/m);
+  }
+});
