@@ -77,9 +77,9 @@ export class Elections {
   tickRaft(): void {
     const { node, preVote, isWritingLog } = this.#options;
     const { term, softState } = node.status();
-    // A candidate's requests leave after its write, and the voters get the whole timeout from then.
-    if (softState.role === "candidate" && isWritingLog()) return;
     if (softState.lead !== NONE || this.#ledTerm === undefined) this.#ledTerm = term;
+    // Votes and requests for them leave after the write. The others get the whole timeout from then.
+    if (softState.lead === NONE && isWritingLog()) return;
     const failed = preVote ? Math.max(0, term - this.#ledTerm - 1) : 0;
     if (++this.#ticks % Math.min(2 ** failed, BACKOFF_MAX) === 0) node.tick();
   }
