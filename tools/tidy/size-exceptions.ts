@@ -12,4 +12,5 @@ export const SIZE_EXCEPTIONS: SizeExceptions = {
   "src/consensus/raft/raw-node.ts#RawNode": "It is the whole interface of raft, in short methods.",
   "src/server/api/context.ts#HandlerContext": "It has a field for each thing that handlers share.",
   "src/state/apply/state.ts#State": "It has one switch, and a method for each kind of entry.",
+  "src/storage/bolt/db.ts#Db": "It is the whole interface of a database, in short methods.",
 };

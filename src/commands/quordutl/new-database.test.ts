@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, test } from "node:test";
-import { PageFile, runSlices } from "../../storage/disk/index.ts";
+import { commitTo, PageFile, runSlices } from "../../storage/disk/index.ts";
 import { BUMPED_REVISION_MAX } from "../../state/apply/index.ts";
 import { foundCluster, rewriteDatabase, SILENT_LOG } from "../../server/restore/index.ts";
 import { ROOT } from "../../../test/lib/binaries.ts";
@@ -21,6 +21,23 @@ async function restore(from: string, bump: number | bigint) {
   const argv = ["snapshot", "restore", databasePath(from), `--data-dir=${dir}`, ...flags];
   return { ...(await runUtl(argv)), dir };
 }
+
+test("neither a restore nor a defragmentation keeps what the free pages hold", async () => {
+  const { dir } = await restore(empty, 1);
+  const file = await PageFile.open(databasePath(dir), {});
+  const db = await file.openDb();
+  await runSlices(file, db.recoverFreePages());
+  for (const value of ["hunter2;".repeat(20_000), "changed"]) {
+    db.bucket("test").put(Buffer.from("secret"), Buffer.from(value));
+    await commitTo(file, db);
+  }
+  await file.close();
+  const hasSecret = (at: string): boolean => readFileSync(databasePath(at)).includes("hunter2;");
+  assert.ok(hasSecret(dir));
+  assert.ok(!hasSecret((await restore(dir, 1)).dir));
+  await runUtl(["defrag", `--data-dir=${dir}`]);
+  assert.ok(!hasSecret(dir));
+});
 
 test("a bump near or beyond 2^53 is refused, and leaves no member", async () => {
   for (const bump of [BUMPED_REVISION_MAX + 1, 2n ** 53n, 2n ** 64n - 1n]) {

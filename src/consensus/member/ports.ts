@@ -7,7 +7,7 @@ import type {
   Snapshot,
   SnapshotMeta,
 } from "../../wire/proto/index.ts";
-import type { Commit, Db } from "../../storage/bolt/index.ts";
+import type { Commit, Db, PageRange, UnusedPages } from "../../storage/bolt/index.ts";
 import type { State } from "../../state/apply/index.ts";
 
 /**
@@ -59,6 +59,11 @@ export interface PageFilePort {
    * during a write.
    */
   shrink(sizeInPages: number, options: { readonly leavesRoom: boolean }): Promise<boolean>;
+  /**
+   * Fills the first unused pages of a range with zeros. Resolves to the rest of the range, if the
+   * file has any. Never called during a write.
+   */
+  clear(unused: UnusedPages, range: PageRange): Promise<PageRange | undefined>;
   /** A loader for one piece of work. Urgent reads do not queue behind the others. */
   loader(priority: { readonly isUrgent: boolean }): PageLoader;
   /** Opens the file itself, for snapshots. It stays readable after another file has replaced it. */

@@ -9,6 +9,7 @@ import {
 } from "../../wire/proto/index.ts";
 import type { Bucket, Db } from "../../storage/bolt/index.ts";
 import {
+  clearUnused,
   commitTo,
   createWal,
   type FileIo,
@@ -29,7 +30,8 @@ const FIRST_TERM = 1;
 /**
  * Replaces the members in the database by those of the new cluster, raises the revision by
  * `revisionBump`, sets the applied index for the new log, and commits. Every kind of restore ends
- * here, so this also mends a file of an earlier release.
+ * here, so this also mends a file of an earlier release, and clears the free pages, in which a
+ * replay or a snapshot of etcd leaves removed values.
  */
 export async function rewriteDatabase(
   logger: RestoreLog,
@@ -49,6 +51,7 @@ export async function rewriteDatabase(
   });
   await commitTo(file, db);
   await mend(file, db);
+  await clearUnused(file, db);
 }
 
 /** The revision of the last record in the bucket `key`; 0 if the bucket is empty. */

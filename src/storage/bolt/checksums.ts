@@ -16,8 +16,11 @@ const SUM_COST = 10;
 
 export const WRONG_TOTAL = "the pages do not match the checksum of the last commit";
 
-/** Checks whole pages that were read from the page `first` on. Throws BoltError. */
-export type PagesCheck = (first: number, bytes: Uint8Array) => void;
+/**
+ * Takes whole pages that were read from the page `first` on. Checks those in use, and fills the
+ * others with zeros. Throws BoltError.
+ */
+export type PagesFilter = (first: number, bytes: Uint8Array) => void;
 
 /**
  * A CRC32C for each page of a file, which takes 1 MB of memory for each GB. bbolt's pages have no
@@ -111,14 +114,16 @@ export class PageChecksums {
   }
 
   /**
-   * A check for the newest durable commit, valid while that is pinned. It passes over free pages,
-   * which later commits overwrite.
+   * A filter for the newest durable commit, valid while that is pinned. Its free pages hold removed
+   * values, or those of later commits, and neither may leave the member.
    */
-  pinnedCheck(): PagesCheck {
+  pinnedFilter(): PagesFilter {
     const used = this.#used.slice();
     return (first, bytes) => {
       for (let at = 0, page = first; at < bytes.length; at += this.#pageSize, page++) {
-        if (page >= META_PAGES && bitOf(used, page)) this.#checkPage(page, bytes, at);
+        if (page < META_PAGES) continue;
+        if (bitOf(used, page)) this.#checkPage(page, bytes, at);
+        else bytes.fill(0, at, at + this.#pageSize);
       }
     };
   }

@@ -10,7 +10,7 @@ import {
 } from "../../common/base/index.ts";
 import { Bucket, EMPTY_BUCKET, FILL_PERCENT } from "./bucket.ts";
 import { Check } from "./check/check.ts";
-import type { PagesCheck } from "./checksums.ts";
+import type { PagesFilter } from "./checksums.ts";
 import { PAGE_COST } from "./costs.ts";
 import { Cursor } from "./cursor.ts";
 import { BoltError } from "./errors.ts";
@@ -51,9 +51,22 @@ export interface Pin {
   /** The commit's meta page. */
   readonly meta: Uint8Array;
   readonly sizeInPages: number;
-  /** Checks what was read from the file itself. */
-  readonly check: PagesCheck | undefined;
+  /** Checks what was read from the file itself, and blanks the free pages in it. */
+  readonly filter: PagesFilter | undefined;
   release(): void;
+}
+
+/** The pages `[first, end)`. */
+export interface PageRange {
+  readonly first: number;
+  readonly end: number;
+}
+
+/** The pages that neither the durable commit nor a pinned one has. Valid until the next commit. */
+export interface UnusedPages {
+  /** The meta page of the durable commit. */
+  readonly meta: Uint8Array;
+  has(page: number): boolean;
 }
 
 /**
@@ -391,13 +404,25 @@ export class Db {
       freelist.unpin(txid);
       pinnedSizes.splice(pinnedSizes.indexOf(sizeInPages), 1);
     };
-    const check = this.#pager.source.checksums?.pinnedCheck();
-    return { meta: page, sizeInPages, check, release };
+    const filter = this.#pager.source.checksums?.pinnedFilter();
+    return { meta: page, sizeInPages, filter, release };
   }
 
   /** How many pins are held. */
   get pins(): number {
     return this.#pinnedSizes.length;
+  }
+
+  /** Whether a commit before this one is pinned. */
+  isPinnedBefore(txid: number): boolean {
+    return this.#freelist?.isPinnedBefore(txid) ?? false;
+  }
+
+  /** All pages beyond the size are unused, since a commit lowers it only over free pages. */
+  unused(): UnusedPages {
+    assert(this.#inFlight === undefined, "no commit is on its way");
+    const [freelist, { meta, page }] = [this.#freelist!, this.#durable!];
+    return { meta: page, has: (id) => id >= meta.sizeInPages || freelist.has(id) };
   }
 
   /**

@@ -233,6 +233,15 @@ export class Freelist {
     return this.#pins.length > 0;
   }
 
+  isPinnedBefore(txid: number): boolean {
+    return this.#pins.some((pinned) => pinned < txid);
+  }
+
+  /** Whether the page can be reused now. */
+  has(page: number): boolean {
+    return this.#free.has(page);
+  }
+
   take(pages: number): number | undefined {
     return this.#free.take(pages);
   }

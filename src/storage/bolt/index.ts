@@ -8,7 +8,7 @@
 export { Bucket } from "./bucket.ts";
 export { PageChecksums } from "./checksums.ts";
 export { Cursor } from "./cursor.ts";
-export { type Commit, Db, type Pin } from "./db.ts";
+export { type Commit, Db, type PageRange, type Pin, type UnusedPages } from "./db.ts";
 export { BoltError } from "./errors.ts";
 export { Lookup } from "./lookup.ts";
 export { MemoryFile } from "./memory-file.ts";

@@ -3,6 +3,7 @@
  * lock. This module reads and writes; what the content means is decided in `wal` and `bolt`.
  */
 export { v2StoreJson } from "../wal/index.ts";
+export { clearUnused } from "./clear.ts";
 export {
   checkDataDir,
   type DataDir,

@@ -89,7 +89,7 @@ for (const [name, damage] of Object.entries(DAMAGES)) {
       const running = await open(sound);
       await running.io.write(running.file.fd, bytes, 0);
       later += await refusals(async () => contentOf(running));
-      const check = (): void => running.db.pin().check!(0, bytes);
+      const check = (): void => running.db.pin().filter!(0, bytes);
       if (refused) assert.throws(check, /wrong checksum/);
       else check();
     }
@@ -141,7 +141,7 @@ test("a pinned commit stays checked while later commits free and reuse pages", a
     opened.store.compact(opened.store.currentRevision);
     Array.from(opened.store.runCompaction());
     await write(opened, new Prng(seed));
-    pin.check!(0, await opened.file.readRaw(0, sound.length));
+    pin.filter!(0, await opened.file.readRaw(0, sound.length));
   }
-  assert.throws(() => pin.check!(0, withWrongValue()), /wrong checksum/);
+  assert.throws(() => pin.filter!(0, withWrongValue()), /wrong checksum/);
 });

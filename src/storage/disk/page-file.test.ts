@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { bytesToHex, Prng } from "../../common/base/index.ts";
 import { BoltError, type Commit, type Db, writeMeta } from "../bolt/index.ts";
 import { pagesInUse } from "../bolt/testkit.ts";
+import { clearUnused } from "./clear.ts";
 import { defragment } from "./defragment.ts";
 import { DiskError, type FileIo } from "./file-io.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
@@ -293,6 +294,61 @@ test("a defragmented file ends soon after its last page, and holds what it held"
   await writer.file.close();
   const again = await Writer.open(bound(files));
   sameContent(again.content, writer.content);
+});
+
+const SECRET = "hunter2;";
+
+/** A file whose last commit has removed a secret. As in a member, the older meta still has it. */
+async function withRemovedSecret(): Promise<{ bytes: Uint8Array; content: Content }> {
+  const files = new MemoryFiles();
+  const writer = await Writer.open(bound(files));
+  const { file, db, content } = writer;
+  db.bucket("key").put(Buffer.from(SECRET), Buffer.from(SECRET.repeat(3000)));
+  await writer.change(new Prng(1), 300);
+  await commitTo(file, db);
+  db.bucket("key").delete(Buffer.from(SECRET));
+  await (await runSlices(file, writeCommit(file, db)))!.durable;
+  // The space beyond the high water mark has it too, and ends within a page.
+  const pages = files.contents(PATH).subarray(0, db.sizeInPages * 4096);
+  return { bytes: Buffer.concat([pages, Buffer.from(SECRET.repeat(700))]), content };
+}
+
+function filesWith(bytes: Uint8Array): MemoryFiles {
+  const files = new MemoryFiles();
+  files.addFile(PATH, Uint8Array.from(bytes));
+  return files;
+}
+
+for (const work of [clearUnused, defragment]) {
+  test(`after ${work.name}, not even a power loss brings back a removed key or value`, async () => {
+    const files = filesWith((await withRemovedSecret()).bytes);
+    const { file, db } = await Writer.open(bound(files));
+    await work(file, db);
+    assert.ok(!Buffer.from(files.afterPowerLoss(() => false).contents(PATH)).includes(SECRET));
+  });
+}
+
+test("a power loss while pages are cleared leaves a whole commit under each meta page", async () => {
+  const { bytes, content } = await withRemovedSecret();
+  for (let seed = 0; seed < 32; seed++) {
+    const [files, random] = [filesWith(bytes), new Prng(seed + 1)];
+    const { file, db } = await Writer.open(losingPower(bound(files), 1 + (seed % 8)));
+    await clearUnused(file, db).catch((error: Error) => assert.match(error.message, /power/));
+    const left = files.afterPowerLoss(() => random.oneIn(2)).contents(PATH);
+    sameContent((await Writer.open(bound(filesWith(left)))).content, content);
+    for (const offset of [0, 4096]) {
+      const damaged = Uint8Array.from(left).fill(0, offset, offset + 4096);
+      await (await Writer.open(bound(filesWith(damaged)))).verify();
+    }
+  }
+});
+
+test("pages that are clear already are not written, so holes need no room on the disk", async () => {
+  const io = bound(filesWith((await withRemovedSecret()).bytes));
+  for (const files of [io, { ...io, write: () => assert.fail("a write") }]) {
+    const { file, db } = await Writer.open(files);
+    await clearUnused(file, db);
+  }
 });
 
 test("a long cut is made in pieces, for the log waits for each", async () => {

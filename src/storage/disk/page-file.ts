@@ -59,7 +59,7 @@ export interface PageFileOptions {
 /**
  * The page file. Commits are written so that a crash at any moment leaves the previous commit or
  * this one. After a failed write or sync the content is uncertain, so all later calls of `write`,
- * `shrink`, `readRaw` and `fill` fail, too.
+ * `overwrite`, `shrink`, `readRaw` and `fill` fail, too.
  */
 export class PageFile {
   /** Changes when the file is renamed. */
@@ -216,17 +216,29 @@ export class PageFile {
   }
 
   /**
-   * Writes the meta of the commit that was just written over the older one. If a meta page is
+   * Writes the meta page of the newest durable commit over the older one. If a meta page is
    * damaged, the other one counts, and only a member has a log from which to repeat the rest.
    */
-  async repeatMeta({ meta: { page, bytes } }: Commit): Promise<void> {
-    const meta = readMeta(bytes);
+  async repeatMeta(page: Uint8Array): Promise<void> {
+    const meta = readMeta(page);
     assert(typeof meta !== "string", "a commit has a valid meta");
-    const other = page === 0 ? 1 : 0;
+    const other = meta.txid % 2 === 0 ? 1 : 0;
     const copy = allocBytes(this.#pageSize);
     writeMeta(copy, other, { ...meta, txid: meta.txid - 1 });
-    await this.#writeAt(copy, other * this.#pageSize);
-    await this.#sync();
+    await this.overwrite([{ page: other, bytes: copy }]);
+  }
+
+  /** Writes pages that nobody needs, between two commits, and syncs. Rejects with DiskError. */
+  async overwrite(pages: readonly PageWrite[]): Promise<void> {
+    this.#checkAlive();
+    assert(!this.#reader.isCommitting, "nothing is overwritten while a commit is written");
+    try {
+      await this.#writePages(pages);
+      await this.#sync();
+    } catch (error) {
+      this.#failure = error;
+      throw error;
+    }
   }
 
   /**
@@ -401,7 +413,7 @@ export async function commitTo(file: PageFile, db: Db): Promise<boolean> {
   if (written === undefined) return false;
   await written.durable;
   db.committed(written.commit.txid);
-  await file.repeatMeta(written.commit);
+  await file.repeatMeta(written.commit.meta.bytes);
   while (await file.shrink(db.readInPages));
   return true;
 }

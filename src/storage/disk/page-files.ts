@@ -1,5 +1,6 @@
 import { assert } from "../../common/base/index.ts";
-import type { Commit } from "../bolt/index.ts";
+import type { Commit, PageRange, UnusedPages } from "../bolt/index.ts";
+import { clearStep } from "./clear.ts";
 import { DiskError } from "./file-io.ts";
 import type { PageFile } from "./page-file.ts";
 import type { FileLoader } from "./slow-reads/file-loader.ts";
@@ -59,6 +60,10 @@ export class PageFiles {
 
   shrink(sizeInPages: number, options?: { readonly leavesRoom: boolean }): Promise<boolean> {
     return this.#current.file.shrink(sizeInPages, options);
+  }
+
+  clear(unused: UnusedPages, range: PageRange): Promise<PageRange | undefined> {
+    return clearStep(this.#current.file, unused, range);
   }
 
   loader(priority: { readonly isUrgent: boolean }): FileLoader {

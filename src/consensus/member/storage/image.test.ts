@@ -14,7 +14,7 @@ serverTest(
     assert.ok(typeof meta !== "string");
     let closes = 0;
     // The file below makes its pages up, so they cannot have the right checksums.
-    const unchecked = { ...pin, check: () => {} };
+    const unchecked = { ...pin, filter: () => {} };
     const image = new PinnedImage(unchecked, {
       read: async (offset, into) => void into.fill(offset / db.pageSize),
       close: () => closes++,

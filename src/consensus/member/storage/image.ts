@@ -12,7 +12,8 @@ export class ImageCancelled extends Error {
 /**
  * A consistent image of the page file while the file goes on changing. Both meta pages are written
  * anew from the pinned commit, as by bbolt's `WriteTo`. An image can have several holders. After
- * the last one has closed it, its pages can be reused. A read of a damaged page rejects.
+ * the last one has closed it, its pages can be reused. A read of a damaged page rejects, and free
+ * pages read as zeros.
  */
 export class PinnedImage {
   readonly #sizeBytes: number;
@@ -83,7 +84,7 @@ export class PinnedImage {
     if (this.#isCancelled) throw new ImageCancelled();
     // After a close, later commits may have written to the pages.
     if (this.#holders === 0) throw new Error("the image was closed during a read");
-    this.#pin.check?.(offset / this.#pageSize, bytes);
+    this.#pin.filter?.(offset / this.#pageSize, bytes);
   }
 
   #letGo(): void {

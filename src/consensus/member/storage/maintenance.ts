@@ -7,7 +7,7 @@ import type { PageCommitter } from "./page-committer.ts";
 import type { TimePort } from "../ports.ts";
 import type { StorageLogger } from "./storage-logger.ts";
 
-/** A client's defragmentation waits for a snapshot only if it would free this share of the file. */
+/** A client's defragmentation waits for any snapshot if it would free this share of the file. */
 const WORTH_WAITING_SHARE = 1 / 32;
 /** How often it looks whether that snapshot has ended. */
 const PINNED_POLL_MS = 20;
@@ -17,7 +17,13 @@ export interface MaintenanceOptions {
   readonly db: Db;
   readonly pages: Pick<
     PageCommitter,
-    "compactionOperations" | "durable" | "isCutDue" | "requestCommit" | "requestCut" | "written"
+    | "compactedTxid"
+    | "compactionOperations"
+    | "durable"
+    | "isCutDue"
+    | "requestCommit"
+    | "requestCut"
+    | "written"
   >;
   readonly compactor: Pick<Compactor, "finished">;
   readonly applier: Pick<Applier, "wake">;
@@ -58,29 +64,36 @@ export class Maintenance {
 
   /** Resolves when all records that the compaction removes are gone from the durable page file. */
   async compacted(revision: number): Promise<void> {
-    const { compactor, pages } = this.#options;
-    await compactor.finished(revision);
+    await this.#options.compactor.finished(revision);
+    await this.#removalsCommitted();
+  }
+
+  async #removalsCommitted(): Promise<void> {
+    const { pages } = this.#options;
     const operations = pages.compactionOperations;
     await this.#commitUntil(() => pages.durable.compactionOperations >= operations);
   }
 
   /**
-   * Makes the file as small as it can be. That includes what earlier compactions remove, and the
-   * pages that a snapshot is reading, so it waits for both. With a snapshot open and less than
-   * `worthWaitingShare` of the file to gain, it does nothing. Resolves to false if the member has
-   * stopped meanwhile.
+   * Makes the file as small as it can be, and clears its free pages. That includes what earlier
+   * compactions remove, and the pages that a snapshot is reading, so it waits for both. If the open
+   * snapshots have nothing that is compacted, and less than `worthWaitingShare` of the file is to
+   * gain, it only clears. Resolves to false if the member has stopped meanwhile.
    */
   async defragment(worthWaitingShare = WORTH_WAITING_SHARE): Promise<boolean> {
     const { state, db, pages, time, metrics, storageLogger, isStopped } = this.#options;
     const { compactionsPending, compactedRevision } = state.store;
     if (compactionsPending > 0) await this.compacted(compactedRevision);
+    else await this.#removalsCommitted();
     await this.#commitUntil(() => !state.times.wantsPruning);
     await this.committed();
     const begun = time.now();
     const finished = storageLogger.defragmenting();
     metrics.storage.defragmenting++;
     const gainsMuch = db.inUseBytes < (1 - worthWaitingShare) * db.sizeInPages * db.pageSize;
-    if (db.pins === 0 || gainsMuch) db.defragment();
+    // This ends only while nothing is pinned. So either way, all compacted values are then in
+    // unused pages.
+    if (db.pins === 0 || gainsMuch || db.isPinnedBefore(pages.compactedTxid)) db.defragment();
     await this.#commitUntil(
       () => !db.isDefragmenting,
       () => (db.pins > 0 ? PINNED_POLL_MS : 1),

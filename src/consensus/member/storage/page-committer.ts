@@ -1,5 +1,5 @@
 import { assert, type Slices } from "../../../common/base/index.ts";
-import type { Commit, Db, Space } from "../../../storage/bolt/index.ts";
+import type { Commit, Db, PageRange, Space } from "../../../storage/bolt/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { ClusterMember } from "../../../state/cluster/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
@@ -83,10 +83,14 @@ export class PageCommitter {
   #clientBytes = 0;
   /** The puts and deletes of all compactions so far. They belong to no entry of the log. */
   compactionOperations = 0;
-  /** Whether the file is still much longer than the database. Each commit cuts a part off. */
+  /** The last durable commit that has any of them; 0 if this file has had none since it was opened. */
+  compactedTxid = 0;
+  /** Whether unused space is left to be cut off or cleared. Each commit does a part. */
   isCutDue = false;
   /** Whether the cuts that are due leave no room for growth. */
   #cutsAll = false;
+  /** The part of the file whose unused pages are to be cleared after those cuts. */
+  #uncleared: PageRange | undefined;
   /** What the page file on the disk contains. */
   #durable: Position;
 
@@ -105,6 +109,8 @@ export class PageCommitter {
   restart(): void {
     assert(this.#writing === undefined, "no commit is on its way");
     this.#durable = this.#position();
+    this.compactedTxid = 0;
+    if (this.#uncleared !== undefined) this.requestCut();
   }
 
   #position(): Position {
@@ -146,9 +152,13 @@ export class PageCommitter {
     return this.#options.space.isNearQuota() ? "short" : "ample";
   }
 
-  /** Has the next commits cut all unused space off the file, until `isCutDue` is false. */
+  /**
+   * Has the next commits cut all unused space off the end of the file and clear the other unused
+   * pages, until `isCutDue` is false.
+   */
   requestCut(): void {
     this.#cutsAll = this.isCutDue = true;
+    this.#uncleared = { first: 0, end: Infinity };
   }
 
   /**
@@ -260,6 +270,8 @@ export class PageCommitter {
     await pageFile.write(commit, logged());
     this.#measure(made, time.now() - begun);
     this.#db.committed(commit.txid);
+    const hasCompacted = position.compactionOperations > this.#durable.compactionOperations;
+    if (hasCompacted) this.compactedTxid = commit.txid;
     this.#durable = position;
     await this.#cut();
   }
@@ -268,8 +280,16 @@ export class PageCommitter {
     const leavesRoom = !this.#cutsAll;
     const isMoreLeft = await this.#options.pageFile.shrink(this.#db.readInPages, { leavesRoom });
     if (!leavesRoom) this.#cutsAll = isMoreLeft;
-    this.isCutDue = isMoreLeft || this.#cutsAll;
+    if (!this.#cutsAll && this.#uncleared !== undefined) await this.#clear(this.#uncleared);
+    this.isCutDue = isMoreLeft || this.#cutsAll || this.#uncleared !== undefined;
     this.#writing = undefined;
+  }
+
+  /** Runs as a part of `#writing`, so no commit can take a page that is being cleared. */
+  async #clear(range: PageRange): Promise<void> {
+    const rest = await this.#options.pageFile.clear(this.#db.unused(), range);
+    // A request that has come meanwhile begins at the first page again.
+    if (this.#uncleared === range) this.#uncleared = rest;
   }
 
   #measure({ rebalanceMs, spillMs }: Made, writeMs: number): void {
