@@ -3,9 +3,11 @@
  * quord (`quord/NAME`) and beside members of etcd (`mixed/NAME`). See docs/internals/robustness.md.
  *
  *   npm run suite -- robustness [--only REGEXP] [--repeat N] [--attempts N] [--seed N]
- *                               [--program quord|etcd]
+ *                               [--program quord|etcd] [--any-speed]
  *   npm run suite -- robustness --list | --planted
- *   npm run suite -- robustness --quick    the sample of CI, which a low rate does not fail
+ *   npm run suite -- robustness --quick    the sample of CI, at any speed
+ *
+ * With `--any-speed`, a run that misses only the least rate is printed, and does not fail.
  */
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,6 +36,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: "1" },
     program: { type: "string", default: "quord" },
     quick: { type: "boolean", default: false },
+    "any-speed": { type: "boolean", default: false },
     list: { type: "boolean", default: false },
     planted: { type: "boolean", default: false },
   },
@@ -48,6 +51,7 @@ const lastRelease = needPeer("etcd-3.6");
 const firstSeed = Number(values.seed);
 /** A scenario fails after so many inconclusive runs. A run that has failed is never repeated. */
 const attemptsMax = Number(values.attempts);
+const isAnySpeed = values["any-speed"] || values.quick;
 const counts = { passed: 0, failed: 0, inconclusive: 0 };
 
 interface Run {
@@ -103,7 +107,7 @@ async function judge(programs: string, name: string, seed: number): Promise<void
     const { output, folder } = await runTest(programs, `TestScenario/${name}`, seed);
     const verdict = verdictOf(output);
     const { outcome, detail } = verdict;
-    const isEnough = outcome === "passed" || (values.quick && isOnlySlow(verdict));
+    const isEnough = outcome === "passed" || (isAnySpeed && isOnlySlow(verdict));
     if (outcome === "failed" || (!isEnough && attempt >= attemptsMax))
       return report(name, { outcome: "failed", detail: `${detail}; seed ${seed}; see ${folder}` });
     rmSync(folder, { recursive: true });

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { isOnlySlow, verdictOf } from "./verdict.ts";
 
 const REACHED = "failpoint reached: raftBeforeSave=panic";
-const SLOW = "    traffic.go:1: Requiring minimal 100 qps";
+const SLOW = "    traffic.go:1: Requiring minimal 100 qps, got 40.5 qps";
 const PASSED = `fault: raftBeforeSave=panic
 ${REACHED}
 Linearization success
@@ -42,9 +42,10 @@ test("a low rate is no pass, and hides no other error", () => {
   assert.equal(outcomeWith("PASS", "FAIL"), "failed");
 });
 
-test("the sample accepts a slow run only with its fault and all validations", () => {
+test("a slow run is accepted only with served calls, its fault and all validations", () => {
   const slow = PASSED.replace("PASS", `${SLOW}\nFAIL`);
   assert.ok(isOnlySlow(verdictOf(slow)));
+  assert.ok(!isOnlySlow(verdictOf(slow.replace("40.5", "0.000000"))));
   assert.ok(!isOnlySlow(verdictOf(slow.replace("=panic", "=sleep"))));
   assert.ok(!isOnlySlow(verdictOf(slow.replace("Linearization success", ""))));
 });

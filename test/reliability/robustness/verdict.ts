@@ -17,6 +17,7 @@ const ERROR = /^ +(?:main_test|quord_test|traffic)\.go:\d+: (.*)|^(panic: .*)|Er
  * or removed a snapshot file while the suite copied its directory for the report.
  */
 const DISTURBANCE = /^Requiring minimal|\bopen member\/snap\/(tmp-\d+|\S+\.snap): no such file/;
+const MISSED_RATE = /^Requiring minimal .* got ([\d.]+) qps/;
 const RATE = /traffic before failure injection.*"qps": (\d+)/;
 
 export function verdictOf(output: string): Verdict {
@@ -36,9 +37,9 @@ export function verdictOf(output: string): Verdict {
   return { outcome: "passed", detail: `${RATE.exec(output)?.[1]} calls/s` };
 }
 
-/** Whether the run has reached its fault and kept every check, but has missed the least rate. */
+/** Whether the run has served calls, reached its fault and kept every check, but at a low rate. */
 export function isOnlySlow({ outcome, detail }: Verdict): boolean {
-  return outcome === "inconclusive" && detail.startsWith("Requiring minimal");
+  return outcome === "inconclusive" && Number(MISSED_RATE.exec(detail)?.[1]) > 0;
 }
 
 /** Names what the suite has left unchecked without failing. */

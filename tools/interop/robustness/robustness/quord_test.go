@@ -127,6 +127,7 @@ func run(t *testing.T, s scenarios.TestScenario, etcdMembers []int) {
 	s.Cluster.Logger = zaptest.NewLogger(t)
 	traits := failpoint.TraitsOf(s.Failpoint)
 	if traits.NeedsSnapshot {
+		s.Failpoint = failpoint.UntilSnapshot(s.Failpoint)
 		// The blackhole blocks only the connections to a member. With its own settings, quord keeps up
 		// over the others, and needs no snapshot. See docs/internals/robustness.md.
 		s.Cluster.EnvVars = map[string]string{"ETCD_RAFT_READ_TIMEOUT": "2m", "QUORD_INFLIGHT_MESSAGES": "64"}
