@@ -193,6 +193,10 @@ async function main(): Promise<number> {
   for (const program of ["etcd", "bbolt"].filter((name) => peer(name) === undefined)) {
     console.log(`skipped: the checks by ${program}, which was not found; run: npm run interop`);
   }
+  if (totals.acknowledged === 0) {
+    console.log(`crash: no write was acknowledged in ${rounds} rounds (seed ${values.seed})`);
+    return 1;
+  }
   const etcd = `${totals.comparedWithEtcd} times equal to etcd`;
   console.log(
     `crash: ${rounds} kills and ${totals.killedDefragmenting} while defragmenting, ` +

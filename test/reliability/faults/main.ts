@@ -50,6 +50,9 @@ const FLAGS = ["--snapshot-count", "300"];
 const CALM_MS = 300;
 const FAULTY_MS = 4_000;
 
+/** The servers that have both acknowledged a write and had a call fail. A run needs one. */
+let tested = 0;
+
 async function underLoad(
   member: Member,
   load: Omit<ConstructorParameters<typeof Load>[0], "client">,
@@ -97,6 +100,7 @@ async function tryOut(fault: Fault, prng: Prng, round: number): Promise<string> 
   await again.stop();
   dropDir(parent);
   const acknowledged = writes.filter(({ revision }) => revision !== undefined).length;
+  if (failed > 0 && acknowledged > 0) tested++;
   const fate = ended ? "ended" : "went on";
   return `call ${when}: ${failed} failed, the server ${fate}; ${acknowledged} acknowledged writes`;
 }
@@ -127,7 +131,8 @@ async function main(): Promise<number> {
   console.log(
     `faults: ${runs} servers with failing calls, ${failed} broke a promise (seed ${values.seed})`,
   );
-  return failed === 0 ? 0 : 1;
+  if (tested === 0) console.log("FAILED  no server had an acknowledged write and a failed call");
+  return failed === 0 && tested > 0 ? 0 : 1;
 }
 
 process.exit(await main());
