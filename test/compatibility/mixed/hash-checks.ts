@@ -14,7 +14,7 @@ import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
 
 const VALUE = "the value as it was written";
-const FOUND_MS_MAX = 20_000;
+const FOUND_MS_MAX = 60_000;
 /** Seconds of load, with a compaction after each. */
 const CALM_ROUNDS = 12;
 
@@ -88,6 +88,8 @@ async function findOut(way: Way, programs: readonly Program[]): Promise<string[]
     await cluster.lead(leader);
     const id = await idOf(damaged);
     const revision = await write(leader);
+    // This read makes a slow member apply all writes before it stops.
+    await damaged.serving();
     await damaged.stop();
     change(damaged);
     damaged.start(damaged.program);

@@ -4,12 +4,12 @@
  * replacing a member. `PARTS` lists what follows the walks.
  *
  *   npm run suite -- mixed [--quick] [--seed N] [--walks 3] [--rate 250] [--to quord|etcd]
- *                    [--controls 1] [--only REGEXP]
+ *                    [--controls 1] [--only REGEXP] [--any-speed]
  *
  * `--controls` says how often the same walks are made with etcd in quord's place. A client of quord
  * may get only the failures that clients get there, or that known-failures.ts lists. `--to etcd`
  * puts etcd in quord's place in the first four parts, which tests the command itself. `--quick`
- * runs only the first two.
+ * runs only the first two. A walk must reach 200 requests/s; `--any-speed` only prints its rate.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "../../lib/cluster/cluster.ts";
@@ -25,6 +25,7 @@ import { rollbacks } from "./rollback.ts";
 import { users } from "./users.ts";
 import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
+import { awaitMoreWrites } from "../../lib/cluster/writes.ts";
 
 /** Members that join must now and then need a snapshot. */
 const FLAGS = ["--snapshot-count", "1000", "--snapshot-catchup-entries", "200"];
@@ -33,7 +34,7 @@ const FLAGS = ["--snapshot-count", "1000", "--snapshot-catchup-entries", "200"];
 const METHODS = ["on the same directory", "removed and added", "through a learner"] as const;
 type Method = (typeof METHODS)[number];
 
-const args = readArguments(["walks", "rate", "to", "dwell", "controls", "only"]);
+const args = readArguments(["walks", "rate", "to", "dwell", "controls", "only"], ["any-speed"]);
 const perSecond = args.number("rate", { full: 250, quick: 250 });
 const walks = args.number("walks", { full: 3, quick: 1 });
 const controls = args.number("controls", { full: 1, quick: 1 });
@@ -78,7 +79,7 @@ async function walk(to: Program): Promise<Walked> {
       for (const [at, node] of cluster.nodes.slice().entries()) {
         const method = METHODS[(args.isQuick ? at : number) % METHODS.length]!;
         await replace(cluster, node, program, method);
-        await sleep(dwellMs);
+        await Promise.all([sleep(dwellMs), awaitMoreWrites(load.acknowledgedAt)]);
         await equalHashes(cluster);
         say(`walk ${number + 1}: ${node.name} is ${program}, ${method}; hashes equal`);
       }
@@ -87,7 +88,7 @@ async function walk(to: Program): Promise<Walked> {
   const rate = load.perSecond;
   const problems = await judge(cluster, load);
   await cluster.stop();
-  if (rate < 200) problems.push(`only ${rate.toFixed(0)} requests/s`);
+  if (rate < 200 && !args.has("any-speed")) problems.push(`only ${rate.toFixed(0)} requests/s`);
   say(`${to}: ${load.count} requests at ${rate.toFixed(0)}/s, ${problems.length} problems`);
   for (const [kind, count] of load.failures) say(`  ${to}: ${count} x ${kind}`);
   return { failures: load.failures, failedAt: load.failedAt, problems: blame([to], problems) };

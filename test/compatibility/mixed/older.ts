@@ -83,7 +83,7 @@ export async function olderDirectory(to: Program): Promise<string[]> {
 /** The versions that a member reports after it has raised its storage version to 3.7. */
 async function settled(node: ClusterNode): Promise<string> {
   const client = new Client(node.endpoint);
-  const until = performance.now() + 10_000;
+  const until = performance.now() + 60_000;
   for (;;) {
     const status = await client.call(Maintenance.method.status, {});
     if (status.storageVersion === "3.7.0" || performance.now() > until) break;

@@ -6,6 +6,7 @@ import { metric } from "../../lib/cluster/metrics.ts";
 import type { Program } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
 import { awaitMoreWrites } from "../../lib/cluster/writes.ts";
+import { until } from "../../lib/until.ts";
 
 const FLAGS = ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"];
 const PUTS_MIN = 500;
@@ -27,6 +28,8 @@ export async function emptyLearners(other: Program): Promise<string[]> {
     const before = await snapshotsSent(sender.endpoint);
     const node = await cluster.add(learner, { name: `learner${leader}`, isLearner: true });
     await cluster.lead(sender);
+    // A learner may answer before the sender has counted its snapshot.
+    await until(async () => (await snapshotsSent(sender.endpoint)) > before).catch(() => {});
     const sent = (await snapshotsSent(sender.endpoint)) - before;
     say(`a learner of ${learner} joined ${sender.program}'s cluster with ${sent} snapshots`);
     if (!(sent > 0)) problems.push(`${sender.program} sent no snapshot to ${learner}`);

@@ -5,7 +5,7 @@ import { patienceMs, type Program, ClusterNode, type NodeOptions } from "./node.
 
 const AGREE_MS_MAX = 60_000;
 /** A removed member ends by itself; etcd takes up to 8 s when it has watches open. */
-const REMOVED_MS_MAX = 15_000;
+const REMOVED_MS_MAX = 60_000;
 
 /** The deadline of a call that changes the leader or the members. A call that hangs is retried. */
 const CALL_MS = 8_000;

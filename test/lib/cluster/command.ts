@@ -10,16 +10,24 @@ export interface Arguments {
   readonly seed: number;
   number(name: string, usual: { readonly full: number; readonly quick: number }): number;
   text(name: string): string | undefined;
+  has(name: string): boolean;
 }
 
-/** Parses the command line. If etcd is not built, prints "skipped" and ends the process. */
-export function readArguments(names: readonly string[]): Arguments {
+/**
+ * Parses the command line. The flags in `names` take a value, and `switches` take none. If etcd is
+ * not built, prints "skipped" and ends the process.
+ */
+export function readArguments(
+  names: readonly string[],
+  switches: readonly string[] = [],
+): Arguments {
   const text = { type: "string" } as const;
   const { values } = parseArgs({
     options: {
       quick: { type: "boolean", default: false },
       seed: text,
       ...Object.fromEntries(names.map((name) => [name, text])),
+      ...Object.fromEntries(switches.map((name) => [name, { type: "boolean" } as const])),
     },
   });
   needPeer("etcd");
@@ -30,6 +38,7 @@ export function readArguments(names: readonly string[]): Arguments {
     seed: Number(given["seed"] ?? Date.now() % 1_000_000),
     number: (name, { full, quick }) => Number(given[name] ?? (isQuick ? quick : full)),
     text: (name) => given[name] as string | undefined,
+    has: (name) => given[name] === true,
   };
 }
 

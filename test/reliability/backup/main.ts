@@ -4,7 +4,9 @@
  * opens restores to random times and revisions. They must have the cluster's HashKV, leases and
  * users.
  *
- *   npm run suite -- backup [--quick] [--seed N] [--restores 100] [--away-seconds 60]
+ *   npm run suite -- backup [--quick] [--seed N] [--restores 100] [--away-seconds 60] [--any-speed]
+ *
+ * At most the last 2 s may be lost with all members. `--any-speed` only prints that time.
  */
 import assert from "node:assert/strict";
 import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
@@ -28,6 +30,7 @@ const LOST_MS_MAX = 2_000;
 const { values } = parseArgs({
   options: {
     quick: { type: "boolean", default: false },
+    "any-speed": { type: "boolean", default: false },
     seed: { type: "string", default: String(Date.now() % 1_000_000) },
     restores: { type: "string" },
     "away-seconds": { type: "string" },
@@ -200,4 +203,4 @@ console.log(
     `${checked.revisions} revisions were right; the last ${lostMs} ms were lost with all members`,
 );
 // With `--quick` other checks share the machine, so the lost time cannot fail the run.
-process.exit(values.quick || lostMs <= LOST_MS_MAX ? 0 : 1);
+process.exit(values.quick || values["any-speed"] || lostMs <= LOST_MS_MAX ? 0 : 1);

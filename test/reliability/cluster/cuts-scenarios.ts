@@ -8,6 +8,7 @@ import { probe } from "../../lib/cluster/probes.ts";
 import type { LinkConditions, Proxy } from "../../lib/cluster/proxy.ts";
 import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { awaitMoreWrites } from "../../lib/cluster/writes.ts";
+import { until } from "../../lib/until.ts";
 
 interface Fixture {
   readonly cluster: Cluster;
@@ -15,6 +16,8 @@ interface Fixture {
   readonly proxies: readonly Proxy[];
   readonly load: Load;
   readonly isQuick: boolean;
+  /** The longest time that the members may take to elect a leader, or to notice its loss. */
+  readonly leaderMsMax: number;
   /** Records a member's answer, for the comparison of quord with etcd. */
   tell(request: string, answer: string): void;
 }
@@ -26,8 +29,6 @@ export interface Scenario {
   run(fixture: Fixture): Promise<string[]>;
 }
 
-/** The longest time that the members may take to elect a leader, or to notice its loss. */
-const LEADER_MS_MAX = 5_000;
 const RETURN_MS = 3_000;
 
 interface Roles {
@@ -67,9 +68,12 @@ async function stillLeads(
 }
 
 /** Returns the leader on which these members agree, if it is one of them. */
-async function leaderAmong(nodes: readonly ClusterNode[]): Promise<ClusterNode | undefined> {
-  const until = performance.now() + LEADER_MS_MAX;
-  while (performance.now() < until) {
+async function leaderAmong(
+  { leaderMsMax }: Fixture,
+  nodes: readonly ClusterNode[],
+): Promise<ClusterNode | undefined> {
+  const end = performance.now() + leaderMsMax;
+  while (performance.now() < end) {
     const statuses = await Promise.all(nodes.map((node) => node.status()));
     const leaders = new Set(statuses.map((status) => status?.leader));
     const [id] = leaders;
@@ -80,9 +84,9 @@ async function leaderAmong(nodes: readonly ClusterNode[]): Promise<ClusterNode |
   return undefined;
 }
 
-async function losesLeader(node: ClusterNode): Promise<boolean> {
-  const until = performance.now() + LEADER_MS_MAX;
-  while (performance.now() < until) {
+async function losesLeader({ leaderMsMax }: Fixture, node: ClusterNode): Promise<boolean> {
+  const end = performance.now() + leaderMsMax;
+  while (performance.now() < end) {
     if ((await node.status())?.leader === 0n) return true;
     await sleep(50);
   }
@@ -94,7 +98,8 @@ const HEALTHY_MS = 6_000;
 
 /** Waits until an isolated member has lost its leader, then sends it every kind of request. */
 async function interview(fixture: Fixture, node: ClusterNode): Promise<string[]> {
-  if (!(await losesLeader(node))) return [`${node.name} believes in its leader, all alone`];
+  if (!(await losesLeader(fixture, node)))
+    return [`${node.name} believes in its leader, all alone`];
   for (const [request, answer] of await probe(node)) fixture.tell(request, answer);
   return [];
 }
@@ -104,6 +109,16 @@ async function acknowledged({ load }: Fixture, ms: number): Promise<number> {
   const before = load.acknowledgedAt.length;
   await sleep(ms);
   return load.acknowledgedAt.length - before;
+}
+
+/** Waits for `ms`, and then for a write if none was acknowledged meanwhile. True if none comes. */
+async function writesHang({ load }: Fixture, ms: number): Promise<boolean> {
+  const before = load.acknowledgedAt.length;
+  await sleep(ms);
+  return until(() => load.acknowledgedAt.length > before).then(
+    () => false,
+    () => true,
+  );
 }
 
 export const CUTS: readonly Scenario[] = [
@@ -121,7 +136,9 @@ export const CUTS: readonly Scenario[] = [
       fixture.network!.healAll();
       const problems = await stillLeads(fixture, leader, term);
       await fixture.cluster.serving();
-      if ((await sent()) === before) problems.push("no snapshot was sent");
+      await until(async () => (await sent()) > before).catch(() =>
+        problems.push("no snapshot was sent"),
+      );
       return problems;
     },
   },
@@ -132,7 +149,7 @@ export const CUTS: readonly Scenario[] = [
       const { leader, follower, at, term } = await rolesOf(fixture);
       fixture.network!.isolate(at.follower);
       const problems = await interview(fixture, follower);
-      if ((await acknowledged(fixture, 1_000)) === 0) problems.push("the majority does not write");
+      if (await writesHang(fixture, 1_000)) problems.push("the majority does not write");
       fixture.network!.healAll();
       return [...problems, ...(await stillLeads(fixture, leader, term))];
     },
@@ -143,11 +160,11 @@ export const CUTS: readonly Scenario[] = [
       await sleep(HEALTHY_MS);
       const { leader, follower, other, at } = await rolesOf(fixture);
       fixture.network!.isolate(at.leader);
-      const next = await leaderAmong([follower, other]);
+      const next = await leaderAmong(fixture, [follower, other]);
       if (next === undefined) return ["the majority elects nobody"];
       const problems = await interview(fixture, leader);
       const term = await termOf(next);
-      if ((await acknowledged(fixture, 1_000)) === 0) problems.push("the majority does not write");
+      if (await writesHang(fixture, 1_000)) problems.push("the majority does not write");
       fixture.network!.healAll();
       return [...problems, ...(await stillLeads(fixture, next, term))];
     },
@@ -181,7 +198,7 @@ export const CUTS: readonly Scenario[] = [
     run: async (fixture) => {
       const { leader, at, term } = await rolesOf(fixture);
       fixture.network!.cut(at.leader, at.follower);
-      const problems = (await acknowledged(fixture, 5_000)) === 0 ? ["nobody writes"] : [];
+      const problems = (await writesHang(fixture, 5_000)) ? ["nobody writes"] : [];
       fixture.network!.healAll();
       return [...problems, ...(await stillLeads(fixture, leader, term))];
     },
@@ -193,7 +210,7 @@ export const CUTS: readonly Scenario[] = [
       const { follower, other, at } = await rolesOf(fixture);
       fixture.network!.cut(at.leader, at.follower);
       fixture.network!.cut(at.leader, at.other);
-      const next = await leaderAmong([follower, other]);
+      const next = await leaderAmong(fixture, [follower, other]);
       return next === undefined ? ["the others elect nobody"] : [];
     },
   },
@@ -204,8 +221,8 @@ export const CUTS: readonly Scenario[] = [
       const { leader, follower, other, at } = await rolesOf(fixture);
       fixture.network!.cut(at.follower, at.leader);
       fixture.network!.cut(at.other, at.leader);
-      if (!(await losesLeader(leader))) return ["a leader that hears nobody goes on"];
-      const next = await leaderAmong([follower, other]);
+      if (!(await losesLeader(fixture, leader))) return ["a leader that hears nobody goes on"];
+      const next = await leaderAmong(fixture, [follower, other]);
       return next === undefined ? ["the others elect nobody"] : [];
     },
   },
@@ -232,7 +249,7 @@ export const CUTS: readonly Scenario[] = [
         fixture.network!.healAll();
         await sleep(200 + ((turn * 211) % 500));
       }
-      return (await acknowledged(fixture, 3_000)) === 0 ? ["nobody writes afterwards"] : [];
+      return (await writesHang(fixture, 3_000)) ? ["nobody writes afterwards"] : [];
     },
   },
 ];
@@ -244,9 +261,9 @@ function link(name: string, settings: Partial<LinkConditions>, isLong = false): 
     isLong,
     run: async (fixture) => {
       for (const proxy of fixture.proxies) proxy.set(settings);
-      const count = await acknowledged(fixture, fixture.isQuick ? 4_000 : 15_000);
+      const isHung = await writesHang(fixture, fixture.isQuick ? 4_000 : 15_000);
       for (const proxy of fixture.proxies) proxy.set({});
-      return count === 0 ? ["nobody writes"] : [];
+      return isHung ? ["nobody writes"] : [];
     },
   };
 }
@@ -284,7 +301,7 @@ export const BAD_LINKS: readonly Scenario[] = [
         proxy.set({});
         await sleep(150 + ((turn * 211) % 400));
       }
-      return (await acknowledged(fixture, 3_000)) === 0 ? ["nobody writes afterwards"] : [];
+      return (await writesHang(fixture, 3_000)) ? ["nobody writes afterwards"] : [];
     },
   },
 ];

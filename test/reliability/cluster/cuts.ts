@@ -5,7 +5,9 @@
  * compared.
  *
  *   npm run suite -- cuts [--quick] [--seed N] [--programs etcd,quord,both] [--only REGEXP]
- *                         [--rate 200]
+ *                         [--rate 200] [--any-speed]
+ *
+ * Members have 5 s to elect a leader or to notice its loss, and a minute with `--any-speed`.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Prng } from "../../../src/common/base/index.ts";
@@ -35,7 +37,8 @@ const CONTENDERS: Readonly<Record<string, readonly Program[]>> = {
   both: ["quord", "etcd", "quord"],
 };
 
-const args = readArguments(["programs", "only", "rate"]);
+const args = readArguments(["programs", "only", "rate"], ["any-speed"]);
+const leaderMsMax = args.has("any-speed") ? 60_000 : 5_000;
 const perSecond = args.number("rate", { full: 200, quick: 300 });
 const only = new RegExp(args.text("only") ?? "");
 
@@ -90,7 +93,7 @@ async function play(
     };
     await sleep(500);
     const found = await scenario
-      .run({ ...setting, load, tell, isQuick: args.isQuick })
+      .run({ ...setting, load, tell, leaderMsMax, isQuick: args.isQuick })
       .catch((error: Error) => [error.message]);
     setting.network?.healAll();
     for (const proxy of setting.proxies) proxy.set({});
