@@ -1,17 +1,19 @@
 /**
  * `npm run suite -- install-check`: installs quord as users do, into empty prefixes: the last
  * commit from git, and a package of this checkout. Each must bring three commands that work
- * on the oldest accepted Node.js, and stay small.
+ * on the oldest accepted Node.js, and stay small. The machine's npm installs both, and so does
+ * npm 12, which allows less by default. The command for git is that of the guide.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { symlinkSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync, symlinkSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { ROOT } from "../lib/binaries.ts";
 import { runtimeProgram } from "../lib/clients/runtimes.ts";
 import { freshDir, startMember } from "../lib/processes.ts";
+import { needNpmProgram } from "./publish/programs.ts";
 
-const TIMEOUT_MS = 300_000;
+const TIMEOUT_MS = 900_000;
 const INSTALLED_BYTES_MAX = 16_000_000;
 const COMMANDS = { quord: "--version", quordctl: "version", quordutl: "version" };
 
@@ -53,9 +55,9 @@ async function checkStore(bin: string): Promise<void> {
   await third.stop();
 }
 
-async function check(from: string, what: string): Promise<void> {
+async function check(from: string, install: string): Promise<void> {
   const prefix = freshDir();
-  run("npm", ["install", "--global", "--loglevel=error", "--prefix", prefix, what]);
+  run("sh", ["-c", `exec ${install} --loglevel=error --prefix "$0"`, prefix]);
   // A prefix has its Node.js beside the commands, where they find it whatever the PATH is.
   symlinkSync(node, join(prefix, "bin/node"));
   assert.match(run(join(prefix, "bin/quord"), ["--version"]), /20\.16\.0/);
@@ -72,10 +74,14 @@ async function check(from: string, what: string): Promise<void> {
 }
 
 const packed = freshDir();
-const [{ filename }] = JSON.parse(
-  run("npm", ["pack", "--json", "--ignore-scripts", "--pack-destination", packed]),
-) as [{ filename: string }];
-await check("a package", join(packed, filename));
+run("npm", ["pack", "--ignore-scripts", "--pack-destination", packed]);
+const guide = readFileSync(join(ROOT, "docs/guides/install.md"), "utf8");
+const fromGit = /`(npm install -g [^`]*git\+file[^`]*)`/.exec(guide)![1]!;
 // As on Windows, git would give the launcher carriage returns.
 env["GIT_CONFIG_PARAMETERS"] = "'core.autocrlf=true'";
-await check("git", `git+file://${ROOT}`);
+for (const path of [env["PATH"], `${dirname(needNpmProgram("npm"))}:${env["PATH"]}`]) {
+  env["PATH"] = path;
+  const npm = `npm ${run("npm", ["--version"]).trim()}`;
+  await check(`a package, with ${npm}`, `npm install -g '${packed}'/quord-*.tgz`);
+  await check(`git, with ${npm}`, fromGit);
+}

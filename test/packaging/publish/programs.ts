@@ -8,7 +8,7 @@ import { condaProgram } from "../../lib/conda.ts";
 import { freshDir } from "../../lib/processes.ts";
 
 const GITEA = { spec: "gitea=1.25.5", folder: "gitea-1.25.5", program: "gitea" };
-const VERSIONS = { verdaccio: "6.10.4", pnpm: "10.34.10" } as const;
+const VERSIONS = { verdaccio: "6.10.4", pnpm: "10.34.10", npm: "12.2.3" } as const;
 
 export function needGitea(): string {
   return condaProgram(GITEA) ?? skip("needs micromamba");
