@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { QUORD_VERSION } from "../../src/common/command-line/version.ts";
 import { run, writeTree } from "../release/system.ts";
 import { request } from "./http.ts";
+import { checkTrustedPublisher } from "./rights.ts";
 import { setting, toolEnvironment } from "./settings.ts";
 import { conflict, type Plan, type Target } from "./upload.ts";
 import { isStable } from "./versions.ts";
@@ -26,12 +27,14 @@ export class NpmPackage implements Target {
     this.#tarball = tarball;
   }
 
-  /** Rejects for what would otherwise fail the last upload, after all others. */
+  /** Rejects for the faults that show without an upload. */
   async check(): Promise<void> {
     if (!isStable(QUORD_VERSION) && !(await this.versions()).some(isStable)) {
       throw new Error("npm makes a package's first version its latest, so that must be stable");
     }
     if (this.#usesToken) this.#npm("whoami");
+    // A version that was published by hand needs no trusted publisher.
+    else if (!(await this.isUploaded())) await checkTrustedPublisher(this.#registry);
   }
 
   async versions(): Promise<string[]> {
@@ -49,7 +52,12 @@ export class NpmPackage implements Target {
   async upload({ isLatest }: Plan): Promise<void> {
     const otherTag = isStable(QUORD_VERSION) ? "backport" : "next";
     const flags = [`--tag=${isLatest ? "latest" : otherTag}`, `--provenance=${this.#hasIdentity}`];
-    this.#npm("publish", this.#tarball, "--access=public", ...flags);
+    try {
+      this.#npm("publish", this.#tarball, "--access=public", ...flags);
+    } catch (error) {
+      // npm still scans the upload of an earlier run. `isUploaded` will compare its bytes.
+      if (!(error as Error).message.includes("previously staged version")) throw error;
+    }
   }
 
   async isAnnounced({ isLatest }: Plan): Promise<boolean> {

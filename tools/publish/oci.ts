@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { run, sha256, writeTree } from "../release/system.ts";
 import type { Layout } from "./layouts.ts";
-import { setting, toolEnvironment } from "./settings.ts";
+import { ociLogin, setting, toolEnvironment } from "./settings.ts";
 import { conflict, type Plan, type Target } from "./upload.ts";
 
 interface Artifact extends Layout {
@@ -76,8 +76,7 @@ export class OciRepository implements Target {
 
 /** Only this user can enter the file's folder, which is removed at exit. */
 function writeLogin(): string {
-  const auth = btoa(`${setting("GITHUB_ACTOR")}:${setting("GITHUB_TOKEN")}`);
-  const login = JSON.stringify({ auths: { [setting("OCI_REGISTRY")]: { auth } } });
+  const login = JSON.stringify({ auths: { [setting("OCI_REGISTRY")]: { auth: ociLogin() } } });
   return join(writeTree({ login }), "login");
 }
 

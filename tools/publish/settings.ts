@@ -6,8 +6,10 @@ export const TAG: string = `v${QUORD_VERSION}`;
 const URL_FORM = { pattern: /^https:\/\/[\w.:/-]+$/, form: "an https URL without a login" };
 const WORD_FORM = { pattern: /^[!-~]+$/, form: "one word" };
 
-/** GitHub Actions sets the first six by itself. */
+/** GitHub Actions sets the first eight by itself. */
 const VARIABLES = {
+  ACTIONS_ID_TOKEN_REQUEST_URL: WORD_FORM,
+  ACTIONS_ID_TOKEN_REQUEST_TOKEN: WORD_FORM,
   GITHUB_REF: WORD_FORM,
   GITHUB_SHA: WORD_FORM,
   GITHUB_REPOSITORY: { pattern: /^[\w.-]+\/[\w.-]+$/, form: "OWNER/NAME" },
@@ -45,6 +47,11 @@ export function readNames(): Names {
   const image = `${setting("OCI_REGISTRY")}/${repository.toLowerCase()}`;
   const source = `${setting("GITHUB_SERVER_URL")}/${repository}`;
   return { source, image, chart: `${image}/charts/quord` };
+}
+
+/** The login for the OCI registry, in the encoding of HTTP's basic authentication. */
+export function ociLogin(): string {
+  return btoa(`${setting("GITHUB_ACTOR")}:${setting("GITHUB_TOKEN")}`);
 }
 
 /** The environment for npm and skopeo. Each finds its own login, and no other, in a file. */

@@ -28,8 +28,11 @@ export interface Plan {
   readonly isLatest: boolean;
 }
 
-/** The pauses between looks at a change. The caches of a public registry can lag for minutes. */
-const PAUSES_MS: readonly number[] = [0, 2_000, 10_000, 50_000, 120_000, 180_000, 240_000];
+/**
+ * The pauses between looks at a change, an hour in all. npm shows a new version only after a scan
+ * for malware, which can take over 15 minutes.
+ */
+export const PAUSES_MS: readonly number[] = [0, 2_000, 10_000, ...Array(60).fill(60_000)];
 
 /** Uploads in the order of `targets`, and announces in the reverse order. */
 export async function upload(
@@ -49,7 +52,7 @@ export async function upload(
     await target.upload(plan);
     await confirm(
       () => target.isUploaded(),
-      `${target.name} is missing after its upload`,
+      `${target.name} is missing after its upload; run again when it shows`,
       pausesMs,
     );
   }

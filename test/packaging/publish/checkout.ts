@@ -48,6 +48,11 @@ export class Checkout {
     return this.#step("upload", changes);
   }
 
+  /** As `upload`, for the step that only checks. */
+  rights(changes: Environment = {}): Promise<string> {
+    return this.#step("rights", changes);
+  }
+
   /** Also rejects if a token is in the output, or in the arguments of any process. */
   async #step(step: string, changes: Environment): Promise<string> {
     const ref = `refs/tags/${this.#tag}`;

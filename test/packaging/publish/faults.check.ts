@@ -105,12 +105,22 @@ test("a prerelease cannot be the first version", async () => {
   await refuses(candidate, /must be stable/);
 });
 
-test("after a failure halfway, the release is a draft, and the image has no latest", async () => {
+test("a token that may not write the packages, or the page, changes nothing", async () => {
+  const { narrowTokens } = registries;
+  await refuses(first, /cannot push to/, { GITHUB_TOKEN: narrowTokens.repository });
+  await refuses(first, /releases: 403/, { GITHUB_TOKEN: narrowTokens.package });
+});
+
+test("the step that checks the rights stores nothing", async () => {
+  await assert.rejects(first.rights({ GITHUB_TOKEN: registries.narrowTokens.repository }), /push/);
+  await first.rights();
+  assert.deepEqual(await stored(), { files: [], oci: [], npm: undefined });
+});
+
+test("a login that may not publish on npm leaves a draft, and nothing public", async () => {
   await assert.rejects(first.upload({ NPM_TOKEN: await registries.npmLogin("guest") }), /E403/);
   assert.equal((await registries.releases())[0]!.draft, true);
-  assert.deepEqual(JSON.parse(registries.sh(`skopeo list-tags docker://${IMAGE}`)).Tags, [
-    "v90.9.0",
-  ]);
+  assert.deepEqual({ ...(await stored()), files: [] }, { files: [], oci: [], npm: undefined });
 });
 
 test("a second run adds only what is missing, and fails while users need a login", async () => {
@@ -125,6 +135,8 @@ test("a second run adds only what is missing, and fails while users need a login
 
 test("a third run finishes the release, and a fourth changes nothing", async () => {
   await registries.forge("PATCH", `orgs/${OWNER}`, { visibility: "public" });
+  const { Tags } = JSON.parse(registries.sh(`skopeo list-tags docker://${IMAGE}`));
+  assert.deepEqual(Tags, ["v90.9.0"], "the image of an unfinished release has no latest");
   assert.doesNotMatch(await first.upload(), /uploading/);
   assert.equal((await registries.releases())[0]!.draft, false);
   assert.deepEqual(latest(), ["90.9.0", "90.9.0", "90.9.0"]);
@@ -154,9 +166,10 @@ test("a second build of a version is refused while any place has the first", asy
   const second = await build("90.9.0");
   await refuses(second, /tag\/v90.9.0 exists with other bytes/);
   await registries.forge("DELETE", `repos/${REPOSITORY}/releases/tags/v90.9.0`);
+  await refuses(second, /quord@90.9.0 exists with other bytes/);
+  // npm never frees a version, so the second build takes the package of the first.
+  registries.sh(`cp ${first.release}/*-npm.tgz .; sha256sum quord-* > SHA256SUMS`, second.release);
   await refuses(second, /store:v90.9.0 exists with other bytes/);
   await registries.forge("DELETE", `packages/${OWNER}/container/store/v90.9.0`);
   await refuses(second, /charts\/quord:90.9.0 exists with other bytes/);
-  await registries.forge("DELETE", `packages/${OWNER}/container/store%2Fcharts%2Fquord/90.9.0`);
-  await refuses(second, /quord@90.9.0 exists with other bytes/);
 });

@@ -41,6 +41,8 @@ export class Registries {
   readonly #daemons: Daemon[] = [];
   #commit = "";
   readonly tokens = { GITHUB_TOKEN: "", NPM_TOKEN: "" };
+  /** Tokens of the forge that may write only to the repository, or only to its packages. */
+  readonly narrowTokens = { repository: "", package: "" };
 
   static async start(): Promise<Registries> {
     const registries = new Registries();
@@ -122,8 +124,12 @@ export class Registries {
     const admin = (line: string): string => run(["unshare", ...gitea, ...line.split(" ")]).trim();
     admin("migrate");
     admin(`admin user create --username=${USER} --email=${USER}@quord.invalid --random-password`);
-    const generate = `admin user generate-access-token --username=${USER} --scopes=all --raw`;
-    this.tokens.GITHUB_TOKEN = admin(generate);
+    const generate = `admin user generate-access-token --username=${USER} --raw`;
+    const token = (scopes: string): string =>
+      admin(`${generate} --token-name=${scopes} --scopes=${scopes}`);
+    this.tokens.GITHUB_TOKEN = token("all");
+    this.narrowTokens.repository = token("write:repository,read:package");
+    this.narrowTokens.package = token("read:repository,write:package");
     await this.#serve(new Daemon("unshare", [...gitea, "web"]), `${API}/version`);
     await this.forge("POST", "orgs", { username: OWNER });
     await this.forge("POST", `orgs/${OWNER}/repos`, { name: "Store", auto_init: true });
