@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { parse } from "yaml";
 import { ROOT } from "../test/lib/binaries.ts";
+import { PAUSES_MS } from "./publish/upload.ts";
 import { nightlyRuns } from "./suites/nightly.ts";
 import { SUITES } from "./suites/table.ts";
 
@@ -13,12 +14,19 @@ interface Step {
   readonly with?: Readonly<Record<string, string | number>>;
 }
 
+interface Job {
+  readonly container?: { readonly options?: string };
+  readonly steps: readonly Step[];
+  readonly "timeout-minutes": number;
+}
+
 function read(file: string): string {
   return readFileSync(join(ROOT, ".github", file), "utf8");
 }
 
 const ci: readonly Step[] = parse(read("workflows/ci.yml")).jobs.ci.steps;
 const nightly: readonly Step[] = parse(read("workflows/nightly.yml")).jobs.suite.steps;
+const publish: Job = parse(read("workflows/release.yml")).jobs.publish;
 
 test("the workflow for changes ends with .ci/run", () => {
   assert.equal(ci.at(-1)!.run, ".ci/run");
@@ -30,6 +38,39 @@ test("both workflows have the history, and the same machine", () => {
     assert.equal(checkout!.with!["fetch-depth"], 0);
     assert.equal(machine!.uses, "./.github/actions/machine");
   }
+});
+
+test("each container that runs checks has gigabytes of /dev/shm", () => {
+  for (const file of globSync("workflows/*.yml", { cwd: join(ROOT, ".github") })) {
+    for (const { container, steps } of Object.values<Job>(parse(read(file)).jobs)) {
+      const hasChecks = steps.some(({ run = "" }) => /\.ci\/run|npm run suite/.test(run));
+      if (container && hasChecks) assert.match(container.options ?? "", /--shm-size=8g/, file);
+    }
+  }
+});
+
+test("the machine has the newest patch of a Go that builds every module", () => {
+  const steps: readonly Step[] = parse(read("actions/machine/action.yml")).runs.steps;
+  const inputs = steps.find(({ uses }) => uses?.startsWith("actions/setup-go@"))!.with!;
+  assert.ok(inputs["check-latest"]);
+  const minor = Number(/^1\.(\d+)$/.exec(String(inputs["go-version"]))?.[1]);
+  for (const file of globSync("{tools/interop,examples}/*/go.mod", { cwd: ROOT })) {
+    const needed = /^go 1\.(\d+)/m.exec(readFileSync(join(ROOT, file), "utf8"))![1];
+    assert.ok(minor >= Number(needed), file);
+  }
+});
+
+test("a release needs no stored token, and checks its rights before its attestation", () => {
+  const steps = JSON.stringify(publish.steps);
+  assert.doesNotMatch(steps, /secrets\./);
+  const order = ["rights release", "actions/attest", "upload release"];
+  assert.deepEqual(steps.match(/\w+ release|actions\/attest/g), order);
+});
+
+test("the script waits an hour for npm's scan, and its job has time left for the uploads", () => {
+  const waitMinutes = PAUSES_MS.reduce((sum, pauseMs) => sum + pauseMs) / 60_000;
+  assert.ok(waitMinutes >= 60);
+  assert.ok(publish["timeout-minutes"] >= waitMinutes + 30);
 });
 
 test("the files that the workflows name exist", () => {

@@ -16,7 +16,8 @@ jobs:
     # The checks of a release need Debian 12, and many checks need root and namespaces.
     container:
       image: node:24-bookworm
-      options: --privileged --init
+      # Some checks keep their data in /dev/shm, which has 64 MiB by default.
+      options: --privileged --init --shm-size=8g
     steps:
       - uses: actions/checkout@v5
         with:
@@ -28,7 +29,7 @@ jobs:
 
   # The package on the systems that are for development only.
   system:
-    # These jobs have never run. Remove the next line when both have passed once.
+    # Remove the next line when both jobs have passed once.
     continue-on-error: true
     strategy:
       fail-fast: false

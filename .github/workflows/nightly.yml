@@ -39,7 +39,8 @@ jobs:
     timeout-minutes: 360
     container:
       image: node:24-bookworm
-      options: --privileged --init
+      # Some checks keep their data in /dev/shm, which has 64 MiB by default.
+      options: --privileged --init --shm-size=8g
     steps:
       - uses: actions/checkout@v5
         with:

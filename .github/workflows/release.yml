@@ -22,7 +22,8 @@ jobs:
     timeout-minutes: 90
     container:
       image: node:24-bookworm
-      options: --privileged --init
+      # Some checks keep their data in /dev/shm, which has 64 MiB by default.
+      options: --privileged --init --shm-size=8g
     steps:
       - uses: actions/checkout@v5
         with:
@@ -48,7 +49,8 @@ jobs:
   publish:
     needs: build
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    # The script waits up to an hour for npm's scan of the new version.
+    timeout-minutes: 120
     container: node:24-bookworm
     # Two tags at once could move `latest` backwards.
     concurrency: publish
@@ -56,6 +58,7 @@ jobs:
       contents: write
       packages: write
       attestations: write
+      # npm knows this workflow as a trusted publisher by its identity, and needs no token.
       id-token: write
     steps:
       - uses: actions/checkout@v5
@@ -65,6 +68,10 @@ jobs:
         with:
           name: release
           path: release
+      # An attestation goes into a public log, so this step comes first.
+      - run: NPM_REGISTRY=$(npm config get registry) node tools/publish/main.ts rights release
+        env:
+          GITHUB_TOKEN: ${{ github.token }}
       # SHA256SUMS, and each file that it lists.
       - uses: actions/attest-build-provenance@v3
         with:
@@ -72,4 +79,3 @@ jobs:
       - run: NPM_REGISTRY=$(npm config get registry) node tools/publish/main.ts upload release
         env:
           GITHUB_TOKEN: ${{ github.token }}
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}

@@ -10,9 +10,11 @@ runs:
       run: git config --system --add safe.directory '*'
     - uses: actions/setup-go@v6
       with:
-        go-version-file: tools/interop/etcd/go.mod
+        # This takes the newest patch. A go.mod would give 1.26.0, whose crypto/x509 can panic.
+        go-version: "1.26"
+        check-latest: true
         cache-dependency-path: tools/interop/*/go.sum
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         micromamba-version: 2.9.0-0
         init-shell: none
