@@ -51,11 +51,13 @@ testWith({ size: 3, flags: ["--snapshot-count=10", "--snapshot-catchup-entries=5
 );
 
 serverTest("a defragmentation leaves no compacted value in the gaps", async ({ leader }) => {
-  for (let i = 0; i < 90; i++) {
-    await leader.put(`key ${i}`, (i % 3 === 0 ? SECRET : "nothing;").repeat(500 + 40 * i));
+  // Each secret leaves a gap that is too short for the other values.
+  for (let i = 0; i < 12; i++) {
+    if (i % 4 === 0) await leader.put("secret", SECRET.repeat(8000));
+    else await leader.put(`key ${i}`, "x".repeat(1_000_000));
+    await leader.member.committed();
   }
-  await leader.member.committed();
-  for (let i = 0; i < 90; i += 3) await leader.put(`key ${i}`, "changed");
+  await leader.put("secret", "changed");
   await compact(leader, false);
   await leader.call(Defragment, {});
   assert.ok(!hasSecret(await fileOf(leader)));
