@@ -25,6 +25,7 @@ import { LogWriter } from "./writes/log-writer.ts";
 import { LostProposals } from "./writes/lost-proposals.ts";
 import { Maintenance } from "./storage/maintenance.ts";
 import { MemberChanges } from "./writes/member-changes.ts";
+import { RaiseCheck } from "./membership/learner-limit.ts";
 import { Membership } from "./membership/membership.ts";
 import { MemberMetrics } from "./checks/metrics.ts";
 import type { MemberConfig, MemberOptions } from "./options.ts";
@@ -125,6 +126,7 @@ interface StorageParts {
 interface ClusterParts {
   readonly peers: Peers;
   readonly peerCheck: PeerCheck;
+  readonly raiseCheck: RaiseCheck;
   readonly replicaLags: ReplicaLags;
   readonly membership: Membership;
   readonly versions: VersionMonitor;
@@ -348,13 +350,16 @@ function newClusterParts(
   { logSnapshotter }: StorageParts,
 ): ClusterParts {
   const { ids, state, logger, ownSlicer } = base;
+  const raiseCheck = new RaiseCheck(base);
   return {
+    raiseCheck,
     peers: new Peers(base),
     peerCheck: new PeerCheck(base),
     replicaLags: new ReplicaLags(base),
     clusterLogger: new ClusterLogger({ ids, members: state.members, logger }),
     membership: new Membership({
       ...base,
+      raiseCheck,
       change: (change, waiter) => loop.changeMembers(change, waiter),
     }),
     versions: new VersionMonitor({

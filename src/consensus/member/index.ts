@@ -40,6 +40,8 @@ export type {
   LogPort,
   NetworkPort,
   PageFilePort,
+  PeerFeatures,
+  PeerFeaturesPort,
   PeerHash,
   PeerInbox,
   PeerLease,

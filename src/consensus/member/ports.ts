@@ -192,6 +192,16 @@ export interface PeerVersion {
   readonly raisesLearnersMax?: boolean;
 }
 
+/** What each other member has last said about its program. */
+export type PeerFeatures = ReadonlyMap<bigint, { readonly raisesLearnersMax: boolean }>;
+
+/** Keeps `PeerFeatures` across restarts. Neither call fails: what is lost is unknown. */
+export interface PeerFeaturesPort {
+  read(): Promise<PeerFeatures>;
+  /** Stores them in the background. */
+  write(features: PeerFeatures): void;
+}
+
 /** The page file at one point in time. The image stays the same while the file goes on changing. */
 export interface SnapshotImage {
   readonly sizeBytes: number;
@@ -364,6 +374,8 @@ export interface Ports {
   readonly pageFile: PageFilePort;
   readonly received: ReceivedPort;
   readonly disk: DiskPort;
+  /** Absent without a members file. */
+  readonly peerFeatures?: PeerFeaturesPort | undefined;
   /** Creates the links to the other members. They call this member through the inbox. */
   readonly connect: (inbox: PeerInbox) => NetworkPort;
   readonly time: TimePort;

@@ -41,6 +41,7 @@ export function startSchedule(parts: Parts): void {
   startCorruptionChecks(parts);
   parts.comparer.start();
   versions.start();
+  context.spawn(parts.raiseCheck.start());
   context.spawn(elections.advance());
 }
 

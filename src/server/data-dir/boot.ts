@@ -47,6 +47,7 @@ import { maybeDefragment } from "./state.ts";
 
 export interface BootOptions
   extends Pick<MemberOptions, "listedRole" | "refusalOfRoot">,
+    Pick<Ports, "peerFeatures">,
     Pick<ExamineOptions, "checkPeers" | "admit">,
     Pick<DamageHandlerOptions, "onDamage"> {
   readonly config: Config;
@@ -210,12 +211,13 @@ async function settlePageFile(
 }
 
 function portsOf(
-  { connect, logger }: BootOptions,
+  { connect, logger, peerFeatures }: BootOptions,
   { time, cpu, wallMs }: Host,
   disk: Pick<Ports, "disk" | "log" | "pageFile" | "received">,
 ): Ports {
   return {
     ...disk,
+    peerFeatures,
     connect: connect ?? (() => NO_NETWORK),
     time,
     cpu,

@@ -10,7 +10,8 @@ import { type DataDir, type FileIo, renameFile, syncDirectory } from "../../stor
 
 const UNFINISHED = /^wal\.(.+)\.unfinished$/;
 /** The files of a member in the log's directory. Other files there may be the operator's. */
-export const LOG_FILE = /\.wal(\.broken)?$|^(\d\.tmp|member-claim|directory-ids(\.crc)?|damaged)$/;
+export const LOG_FILE =
+  /\.wal(\.broken)?$|^(\d\.tmp|member-claim|peer-features|directory-ids(\.crc)?|damaged)$/;
 
 export const isLogSeparate = ({ path, wal }: DataDir): boolean =>
   !(wal + sep).startsWith(join(path, "member") + sep);

@@ -46,8 +46,8 @@ test("what an interrupted restore has left stops an empty start, but no repair",
 });
 
 test("with --wal-dir, a start after a crash at any step finds all of the data or none", async () => {
-  const logs = ["0.wal", "1.wal", "damaged", "directory-ids", "member-claim"];
-  const before = [DB, ...logs.map((file) => `log/${file}`), "log/notes"];
+  const logs = ["0.wal", "1.wal", "damaged", "directory-ids", "member-claim", "peer-features"];
+  const before = [DB, ...logs.map((file) => `log/${file}`), "log/notes"].sort();
   const after = ["data/member.x/snap/db", "log/notes", ...logs.map((file) => `log/wal.x/${file}`)];
   for (let steps = 0, isDone = false; !isDone; steps++) {
     const { dir, disk, list } = fixture(before, "log");

@@ -14,3 +14,4 @@ export { ListFile, readList } from "./list-file.ts";
 export { askPeer, Observer, type Situation } from "./observer.ts";
 export { withLine } from "./own-urls.ts";
 export type { Conflict, Ending, HostPort, LinksPort, Started, StartOptions } from "./ports.ts";
+export { PeerFeaturesFile } from "./peer-features.ts";

@@ -15,6 +15,7 @@ import {
   type LinksPort,
   type ListFile,
   Observer,
+  PeerFeaturesFile,
   type Started,
   type StartOptions,
   withLine,
@@ -120,6 +121,7 @@ export class ListedHost implements HostPort {
   async startMember({ start, isForced, check, opened }: StartOptions): Promise<Started> {
     const { logger, onFatal, beforeStart, onServing } = this.#options;
     const config = { ...this.#config, forceNewCluster: isForced };
+    const { wal } = dataDirPaths(config);
     let member!: Member;
     let links!: LinksPort;
     const listing: Listing = {
@@ -128,8 +130,8 @@ export class ListedHost implements HostPort {
       report: reportOf(this.observer),
       situation: () => this.observer.situation,
       listedRole: (one) => roleIn(this.observer.list, one),
+      peerFeatures: new PeerFeaturesFile(wal, logger),
       bootstrap: async () => {
-        const { wal } = dataDirPaths(config);
         if (start === undefined)
           throw startError(`the log in ${wal} has no entries; move the member's data away`);
         await refuseLowHold(start, config);

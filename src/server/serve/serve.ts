@@ -87,6 +87,7 @@ export interface Listing {
   /** Takes the place of the `--initial-*` flags. */
   readonly bootstrap: () => Promise<Bootstrap>;
   readonly listedRole: KvServerOptions["listedRole"];
+  readonly peerFeatures: KvServerOptions["peerFeatures"];
   readonly admit: KvServerOptions["admit"];
   /** Called when the log exists, before the member sends or receives a message. */
   readonly opened: (member: Member, links: LinksPort) => Promise<void>;
@@ -122,7 +123,7 @@ export async function serve(
     audit: audit.log,
     credentials: openCredentials(config, logger, { threads: passwordThreads(memory) }),
     ...questionsAtStart(config, logger, links, listing),
-    listedRole: listing?.listedRole,
+    ...(listing && { listedRole: listing.listedRole, peerFeatures: listing.peerFeatures }),
     flush: () => frontend?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,

@@ -36,6 +36,7 @@ export {
 export { versionForEntry } from "./log-version.ts";
 export {
   confStateOf,
+  idFromHex,
   idToHex,
   type ClusterMember,
   memberFromJson,

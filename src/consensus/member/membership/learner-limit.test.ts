@@ -66,3 +66,41 @@ clusterTest("a person cannot promote a replica until its role is gone", async (c
   replica.role = undefined;
   assert.equal(await promote(), "ok");
 });
+
+/** Restarts a member, which then answers as etcd does. */
+async function restartAsEtcd(server: Server): Promise<void> {
+  await server.stop();
+  const { raisesLearnersMax: _, ...version } = server.inbox.version();
+  server.version = version;
+  await server.start();
+}
+
+for (const who of ["voter", "replica"] as const) {
+  clusterTest(`the limit is not raised while a ${who} of etcd is silent`, async (cluster) => {
+    const replica = await cluster.join("replica");
+    const silent = who === "voter" ? cluster.follower : replica;
+    await cluster.sleep(1000);
+    await restartAsEtcd(silent);
+    await cluster.sleep(1000);
+    cluster.isolate(silent);
+    await cluster.sleep(6000);
+    assert.match(await addLearner(cluster.leader, "x"), new RegExp(`${silent.name} is etcd`));
+  });
+}
+
+for (const isKept of [true, false]) {
+  const claim = isKept
+    ? "a member knows after its restart that an absent voter allows more learners"
+    : "the limit is not raised while nothing is known of an absent voter";
+  clusterTest(claim, async (cluster) => {
+    await cluster.join("replica");
+    const [absent, asked] = cluster.followers as [Server, Server];
+    await cluster.sleep(1000);
+    await absent.stop();
+    await asked.stop();
+    if (!isKept) asked.peerFeatures = new Map();
+    await asked.start();
+    await cluster.sleep(6000);
+    assert.match(await addLearner(asked, "x"), isKept ? /^ok$/ : /does not say whether/);
+  });
+}

@@ -32,7 +32,7 @@ import type { Leadership } from "../leader/leadership.ts";
 import type { ChangeWaiter } from "../writes/member-changes.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { ErrorLogger, NetworkPort, PeerReply, TimePort } from "../ports.ts";
-import { type LearnerLimitOptions, limitBesideReplicas, refusalToRaise } from "./learner-limit.ts";
+import { type LearnerLimitOptions, limitBesideReplicas, type RaiseCheck } from "./learner-limit.ts";
 
 /**
  * Before it handles a promotion, a member waits at most this long until it has applied all
@@ -48,6 +48,7 @@ export interface MembershipOptions extends LearnerLimitOptions {
   readonly node: RawNode;
   readonly leadership: Leadership;
   readonly leaderTransfer: Pick<LeaderTransfer, "beforeRemoval">;
+  readonly raiseCheck: Pick<RaiseCheck, "refusal">;
   readonly network: NetworkPort;
   readonly time: TimePort;
   readonly logger: ErrorLogger;
@@ -304,7 +305,7 @@ export class Membership {
   async propose(wanted: Change): Promise<ChangeOutcome> {
     const { state, logger, memberId, isStopped } = this.#options;
     if (wanted.kind === "add" && (wanted.learnersMax ?? 0) > state.settings.learnersMax) {
-      const refusal = await refusalToRaise(this.#options);
+      const refusal = await this.#options.raiseCheck.refusal();
       if (refusal !== undefined || isStopped()) return refusal ?? fail("stopped");
     }
     const change = writeChange(wanted);

@@ -103,7 +103,7 @@ export class PeerLinks implements NetworkPort {
     if (peer?.isAlive !== true) return undefined;
     const open = network.openSince(name, host!);
     if (open === undefined) return undefined;
-    return localNow() - (now() - Math.max(open, peer.bornAt));
+    return Math.max(open, peer.bornAt) + (localNow() - now());
   }
 
   send(messages: readonly Message[]): void {

@@ -4,7 +4,13 @@ import { Logger } from "../../../../src/common/observe/index.ts";
 import type { Caller, Span } from "../../../../src/wire/grpc/index.ts";
 import { type Init, type Message, prefixRange, RPC } from "../../../../src/wire/proto/index.ts";
 import type { MemberRole } from "../../../../src/state/cluster/index.ts";
-import type { Member, PeerInbox, TimePort } from "../../../../src/consensus/member/index.ts";
+import type {
+  Member,
+  PeerFeatures,
+  PeerInbox,
+  PeerVersion,
+  TimePort,
+} from "../../../../src/consensus/member/index.ts";
 import type { ApiServer } from "../../../../src/server/api/index.ts";
 import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { makeConfig } from "../../../../src/server/config/config.ts";
@@ -47,6 +53,10 @@ export class Server implements Peer {
   bornAt = 0;
   /** What the members files of all servers say of this one. */
   role: MemberRole | undefined;
+  /** What this server has stored about the others. */
+  peerFeatures: PeerFeatures = new Map();
+  /** Replaces its answer to peers that ask for its version, from the next start on. */
+  version: PeerVersion | undefined;
   /** The wall clock, in milliseconds since 1970. */
   wallMs: () => number = () => WALL_MS + this.time.now();
   /** How long a file call takes, by its line in the trace of the disk. */
@@ -194,6 +204,10 @@ export class Server implements Peer {
       credentials: { passwords, tokens: setup.tokens ?? tokens },
       bootstrap: async () => foundByConfig(config),
       listedRole: ({ peerUrls }) => servers.find((one) => peerUrls.includes(peerUrlOf(one)))?.role,
+      peerFeatures: {
+        read: async () => this.peerFeatures,
+        write: (features) => void (this.peerFeatures = features),
+      },
       connect: (inbox) => this.#connect(inbox),
       flush: () => this.onFlush(),
       onRemoved: () => (this.isRemoved = true),
@@ -205,14 +219,17 @@ export class Server implements Peer {
     const { servers, network, clock } = this.#cluster;
     const receive = inbox.receive.bind(inbox);
     inbox.receive = (message) => this.drops(message) || receive(message);
+    const { version } = this;
+    if (version !== undefined) inbox.version = () => version;
     this.inbox = inbox;
     const after = clock.after.bind(clock);
     const now = (): number => clock.now;
     const ignore = (): void => {};
+    const removed = (): void => inbox.reportRemoved?.();
     const peerOn = (name: string): Peer | undefined => servers.find((one) => one.name === name);
     const times = { now, localNow: now, after, afterAnyway: after };
     return new PeerLinks(
-      { ...times, network, name: this.name, peerOn, say: ignore, sent: ignore, removed: ignore },
+      { ...times, network, name: this.name, peerOn, say: ignore, sent: ignore, removed },
       inbox,
     );
   }
