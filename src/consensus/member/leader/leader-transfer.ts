@@ -1,4 +1,4 @@
-import { type Failure, fail } from "../../../wire/proto/index.ts";
+import { api, encodeMessage, type Failure, fail, REQUEST } from "../../../wire/proto/index.ts";
 import { idToHex, type MemberRole } from "../../../state/cluster/index.ts";
 import type { RawNode } from "../../raft/index.ts";
 import type { DiskMonitor } from "../health/disk-monitor.ts";
@@ -15,6 +15,15 @@ const STOP_TIMEOUTS = 2;
  */
 const REMOVAL_WAIT_MS = { each: 1500, all: 3000 };
 
+/**
+ * The longest round trip of a read, and the longest write to a disk, with which a hand-over fits
+ * into that time. It takes three writes in a row: the successor's term, a vote, and a first entry.
+ */
+const QUICK_MS = { read: 600, disk: 300 };
+
+/** A request that goes through the log and changes nothing, in etcd and in each release. */
+const LIST_ALARMS = encodeMessage(api.AlarmRequest, { action: api.ALARM_ACTION.GET });
+
 export interface LeaderTransferOptions extends VoterOptions {
   readonly leadership: Leadership;
   readonly node: RawNode;
@@ -26,6 +35,8 @@ export interface LeaderTransferOptions extends VoterOptions {
   readonly electionMs: number;
   readonly requestTimeoutMs: number;
   readonly roleOf: (id: bigint) => MemberRole | undefined;
+  readonly caughtUp: () => Promise<Failure | undefined>;
+  readonly proposeOnce: (field: number, request: Uint8Array) => Promise<Failure | undefined>;
   readonly isStopped: () => boolean;
   readonly wake: () => void;
 }
@@ -107,8 +118,9 @@ export class LeaderTransfer {
 
   /**
    * Before the member `id` is removed: if it leads, or wins the election that is under way, tries
-   * to move the lead to a voter that stays. Raft forwards a follower's request to the leader, which
-   * may be etcd. Resolves to whether a transfer was asked for, whatever has come of it.
+   * to move the lead to a voter that stays, unless the disks are too slow for that. Raft forwards a
+   * follower's request to the leader, which may be etcd. Resolves to whether a transfer was asked
+   * for, whatever has come of it.
    */
   async beforeRemoval(id: bigint): Promise<boolean> {
     const { leadership, state, node, diskMonitor, time, tickMs, isStopped, wake } = this.#options;
@@ -117,6 +129,7 @@ export class LeaderTransfer {
     const until = time.now() + REMOVAL_WAIT_MS.all;
     const staying = state.members.list().filter((one) => !one.isLearner && one.id !== id);
     const untried = new Set(staying.map((one) => one.id));
+    let isQuick = false;
     while (time.now() < until && !isStopped()) {
       if (!leadership.isKnown && hasQuorum(this.#options)) {
         await time.sleep(tickMs / 10);
@@ -124,6 +137,12 @@ export class LeaderTransfer {
       }
       const [successor] = this.#successors([...untried], node.status().commit);
       if (leadership.leader !== id || successor === undefined) break;
+      if (!isQuick) {
+        isQuick = await this.#storesQuickly();
+        if (!isQuick) break;
+        // The leader and the best successor may have changed meanwhile.
+        continue;
+      }
       untried.delete(successor);
       await this.moveTo(successor, Math.min(REMOVAL_WAIT_MS.each, until - time.now()));
       if (leadership.leader !== id) continue;
@@ -132,6 +151,23 @@ export class LeaderTransfer {
       wake();
     }
     return untried.size < staying.length;
+  }
+
+  /**
+   * Whether a quorum stores an entry quickly enough for an election, which cannot be called off
+   * once it has begun. Only a write shows that an idle disk is slow. A write has up to twice the
+   * round trips of a read, and that time does not count against the disks. If they are slow, the
+   * removal waits for one more write, as it would in a busy cluster.
+   */
+  async #storesQuickly(): Promise<boolean> {
+    const { time, electionMs, caughtUp, proposeOnce } = this.#options;
+    const begun = time.now();
+    await Promise.race([caughtUp(), time.sleep(QUICK_MS.read)]);
+    const allowedMs = 2 * (time.now() - begun) + Math.min(QUICK_MS.disk, electionMs / 3);
+    return Promise.race([
+      proposeOnce(REQUEST.alarm, LIST_ALARMS).then(() => true),
+      time.sleep(allowedMs).then(() => false),
+    ]);
   }
 
   /**

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Cluster, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { RPC } from "../../../wire/proto/index.ts";
-import { MESSAGE_TYPE } from "../../raft/index.ts";
+import { ENTRY_TYPE, MESSAGE_TYPE } from "../../raft/index.ts";
 
 /** A removal is refused until the members have been connected for five seconds. */
 const CONNECTED_MS = 6000;
@@ -89,7 +89,8 @@ testWith({ size: 3 })("a removal that the new leader ignores is repeated", async
   await cluster.sleep(CONNECTED_MS);
   let count = 0;
   for (const one of cluster.followers) {
-    one.drops = ({ type }) => type === MESSAGE_TYPE.prop && ++count === 1;
+    one.drops = ({ type, entries }) =>
+      type === MESSAGE_TYPE.prop && entries[0]!.type !== ENTRY_TYPE.normal && ++count === 1;
   }
   assert.ok(await removeLeader(cluster, cluster.leader));
 });
@@ -146,3 +147,33 @@ testWith({ size: 3 })("without a quorum, a removal times out as any request", as
   assert.notEqual(await follower.outcome(RPC.Cluster.MemberRemove, { ID: leader.id }), "ok");
   assert.ok(clock.now - begun < 7200);
 });
+
+/** Members by number, with the leader as 0. */
+const SLOW_DISKS = [
+  { size: 2, slow: [0] },
+  { size: 2, slow: [1] },
+  { size: 3, slow: [0] },
+  { size: 3, slow: [1] },
+  { size: 3, slow: [1, 2] },
+  { size: 3, slow: [0, 1, 2] },
+  { size: 4, slow: [0], away: 3 },
+];
+
+for (const { size, slow, away } of SLOW_DISKS) {
+  for (const writeMs of [250, 800, 2200]) {
+    for (const asked of [0, 1]) {
+      const claim = `member ${asked} of ${size} removes the leader in time if ${slow} write in ${writeMs} ms`;
+      testWith({ size })(claim, async (cluster) => {
+        const { leader, followers, clock, sleep } = cluster;
+        const all = [leader, ...followers];
+        if (away !== undefined) cluster.isolate(all[away]!);
+        await sleep(CONNECTED_MS);
+        for (const at of slow) all[at]!.diskMs = () => writeMs;
+        const begun = clock.now;
+        await all[asked]!.call(RPC.Cluster.MemberRemove, { ID: leader.id });
+        assert.ok(clock.now - begun < ETCDCTL_TIMEOUT_MS, `${clock.now - begun} ms`);
+        await cluster.until(() => followers.some(({ member }) => member.leadership.isOwn));
+      });
+    }
+  }
+}
