@@ -79,7 +79,8 @@ test("a new version, page or test keeps the digest, and a change of the product 
   for (const path of next.keys()) write(path, read(path));
   const before = digestOfRelease(root);
   for (const [path, text] of next) write(path, text);
-  for (const path of ["docs/a.md", "src/a.test.ts", "test/a.ts"]) write(path, "new");
+  for (const path of ["README.md", "tools/build.test.ts", "test/lib/binaries.ts"])
+    write(path, "new");
   assert.equal(digestOfRelease(root), before);
   appendFileSync(join(root, "src/common/command-line/version.ts"), "\n");
   assert.notEqual(digestOfRelease(root), before);

@@ -78,7 +78,7 @@ export class Elections {
     const { node, preVote, isWritingLog } = this.#options;
     const { term, softState } = node.status();
     if (softState.lead !== NONE || this.#ledTerm === undefined) this.#ledTerm = term;
-    // Votes and requests for them leave after the write. The others get the whole timeout from then.
+    // Votes and requests for them leave after the write, so the timeout must begin only then.
     if (softState.lead === NONE && isWritingLog()) return;
     const failed = preVote ? Math.max(0, term - this.#ledTerm - 1) : 0;
     if (++this.#ticks % Math.min(2 ** failed, BACKOFF_MAX) === 0) node.tick();
