@@ -17,7 +17,13 @@ test("the last features of peers are kept, and a bad file or disk only loses the
   file.write(new Map([[2n, { raisesLearnersMax: true }]]));
   file.write(features);
   assert.deepEqual(await file.read(), features);
-  for (const text of ["", "null", '{"2":null}', '{"2":{"raisesLearnersMax":1}}']) {
+  for (const text of [
+    "",
+    "null",
+    '{"version":1,"peers":{"2":null}}',
+    '{"version":1,"peers":{"2":{"raisesLearnersMax":1}}}',
+    '{"version":2,"peers":{"2":{"raisesLearnersMax":true}}}',
+  ]) {
     writeFileSync(join(dir, "peer-features"), text);
     assert.equal((await file.read()).size, 0);
   }

@@ -1,10 +1,10 @@
 /**
  * The file `peer-features` in the log's directory. It is one line of JSON, by member id:
  *
- *     {"8e9e05c52164694d":{"raisesLearnersMax":true}}
+ *     {"version":1,"peers":{"8e9e05c52164694d":{"raisesLearnersMax":true}}}
  *
- * It is written in place, so that a failed write leaves no outdated answer. A damaged file counts
- * as empty. etcd and earlier versions of quord ignore it.
+ * It is written in place, so that a failed write leaves no outdated answer. A file that is missing,
+ * damaged or of a later version counts as empty. etcd and earlier versions of quord ignore it.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,6 +15,7 @@ import type { PeerFeatures, PeerFeaturesPort } from "../../consensus/member/inde
 import type { LoggerPort } from "./ports.ts";
 
 const FILE = "peer-features";
+const VERSION = 1;
 
 export class PeerFeaturesFile implements PeerFeaturesPort {
   readonly #directory: string;
@@ -31,7 +32,9 @@ export class PeerFeaturesFile implements PeerFeaturesPort {
     await this.#written;
     try {
       const json = await readFile(join(this.#directory, FILE), "utf8");
-      const rows = Object.entries<{ raisesLearnersMax: boolean }>(JSON.parse(json));
+      const { version, peers } = JSON.parse(json);
+      if (version !== VERSION) return new Map();
+      const rows = Object.entries<{ raisesLearnersMax: boolean }>(peers);
       const valid = rows.filter(([, one]) => typeof one.raisesLearnersMax === "boolean");
       return new Map(valid.map(([id, one]) => [idFromHex(id), one]));
     } catch {
@@ -45,7 +48,8 @@ export class PeerFeaturesFile implements PeerFeaturesPort {
 
   async #store(features: PeerFeatures): Promise<void> {
     const rows = [...features].map(([id, one]) => [idToHex(id), one]);
-    const bytes = textToBytes(`${JSON.stringify(Object.fromEntries(rows))}\n`);
+    const json = JSON.stringify({ version: VERSION, peers: Object.fromEntries(rows) });
+    const bytes = textToBytes(`${json}\n`);
     try {
       await writeNewFile(nodeFileIo, join(this.#directory, FILE), [bytes]);
       await syncDirectory(nodeFileIo, this.#directory);
