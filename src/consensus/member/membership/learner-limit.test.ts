@@ -91,7 +91,7 @@ for (const who of ["voter", "replica"] as const) {
 for (const isKept of [true, false]) {
   const claim = isKept
     ? "a member knows after its restart that an absent voter allows more learners"
-    : "the limit is not raised while nothing is known of an absent voter";
+    : "the limit is not raised while an absent voter is unknown, and still listed";
   clusterTest(claim, async (cluster) => {
     await cluster.join("replica");
     const [absent, asked] = cluster.followers as [Server, Server];
@@ -102,5 +102,8 @@ for (const isKept of [true, false]) {
     await asked.start();
     await cluster.sleep(6000);
     assert.match(await addLearner(asked, "x"), isKept ? /^ok$/ : /does not say whether/);
+    if (isKept) return;
+    absent.isListed = false;
+    assert.equal(await addLearner(asked, "x"), "ok");
   });
 }

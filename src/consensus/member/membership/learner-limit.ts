@@ -5,7 +5,7 @@
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { type ClusterMember, idToHex, type MemberRole } from "../../../state/cluster/index.ts";
-import type { NetworkPort, PeerFeatures, PeerFeaturesPort } from "../ports.ts";
+import type { NetworkPort, PeerFeatures, Ports } from "../ports.ts";
 
 export interface LearnerLimitOptions {
   readonly memberId: bigint;
@@ -23,8 +23,9 @@ export function limitBesideReplicas({ state, roleOf }: LearnerLimitOptions): num
   return mustRaise ? learners.length + 1 : undefined;
 }
 
-export interface RaiseCheckOptions extends LearnerLimitOptions {
-  readonly peerFeatures?: PeerFeaturesPort | undefined;
+export interface RaiseCheckOptions
+  extends LearnerLimitOptions,
+    Pick<Ports, "isListed" | "peerFeatures"> {
   readonly tickMs: number;
   readonly every: (ms: number, work: () => void) => void;
   readonly spawn: (work: Promise<unknown>) => void;
@@ -65,8 +66,9 @@ export class RaiseCheck {
     return obstacle === undefined ? undefined : { code, message: `${message}: ${obstacle}` };
   }
 
-  async #obstacleAt({ id, name, isLearner }: ClusterMember): Promise<string | undefined> {
-    const { network, roleOf } = this.#options;
+  async #obstacleAt(member: ClusterMember): Promise<string | undefined> {
+    const { id, name, isLearner } = member;
+    const { network, roleOf, isListed } = this.#options;
     const isAway = (): boolean => network.activeSince(id) === undefined;
     const isReplica = isLearner && roleOf(id) === "replica";
     const hasAnswered = !(isReplica && isAway()) && (await this.#ask(id));
@@ -74,8 +76,10 @@ export class RaiseCheck {
     const who = name || idToHex(id);
     if (raises === false)
       return `${who} is etcd, or quord before 0.9.1; upgrade it, remove a learner, or raise --max-learners on all members, the older ones first`;
-    // The quorum needs no learner, so an unknown one must not hold up the repair of a voter.
-    if (hasAnswered || isReplica || (isAway() && (raises || isLearner))) return undefined;
+    // An unknown member must not hold up the repair of a voter if the quorum will not rely on it:
+    // a learner, or a voter that is removed as soon as its successor has joined.
+    const isDispensable = isLearner || isListed?.(member) === false;
+    if (hasAnswered || isReplica || (isAway() && (raises || isDispensable))) return undefined;
     return `${who} does not say whether it allows more; start it, or remove it`;
   }
 
