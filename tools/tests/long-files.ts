@@ -39,6 +39,7 @@ const WITH_PROGRAMS: readonly string[] = [
   "src/server/process/signals.test.ts",
   "src/server/serve/leaks.test.ts",
   "src/server/serve/listed.test.ts",
+  "src/server/serve/stop.test.ts",
   "src/server/serve/web-pages.test.ts",
   "src/wire/sockets/listener.test.ts",
   "test/clients/bytes.test.ts",

@@ -185,6 +185,11 @@ export class Member {
     return this.#parts.proposals.pendingCount;
   }
 
+  /** Whether a write, or a change of the members, waits for its result. */
+  get hasPendingWrites(): boolean {
+    return this.pendingProposals > 0 || this.#parts.changes.hasPending;
+  }
+
   get failedProposals(): number {
     return this.#parts.proposals.failed;
   }

@@ -214,7 +214,7 @@ function stopServer(server: KvServer, frontend: Frontend, links: Links): Promise
   // A slow disk can take longer than the grace period. A member that is removed or has no leader
   // would wait in vain, and keep its clients from trying another one.
   const expectsResults = (): boolean =>
-    member.pendingProposals > 0 && member.hasLeader && !links.isRemoved;
+    member.hasPendingWrites && member.hasLeader && !links.isRemoved;
   return server.stop(async () => {
     loop.stop();
     ports.stop();

@@ -177,3 +177,17 @@ for (const { size, slow, away } of SLOW_DISKS) {
     }
   }
 }
+
+testWith({ size: 3 })(
+  "a removal counts among the writes that a stop waits for",
+  async (cluster) => {
+    const { leader, follower, servers, sleep } = cluster;
+    await sleep(CONNECTED_MS);
+    for (const one of servers) one.diskMs = () => 1000;
+    const removing = leader.call(RPC.Cluster.MemberRemove, { ID: follower.id });
+    await sleep(500);
+    assert.ok(leader.member.hasPendingWrites);
+    await removing;
+    assert.ok(!leader.member.hasPendingWrites);
+  },
+);

@@ -31,6 +31,10 @@ export class MemberChanges {
     this.#timeoutOf = options.timeoutOf;
   }
 
+  get hasPending(): boolean {
+    return this.#pending.size > 0;
+  }
+
   get hasGathered(): boolean {
     for (const { term } of this.#pending.values()) if (term === undefined) return true;
     return false;
