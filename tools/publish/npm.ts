@@ -37,8 +37,9 @@ export class NpmPackage implements Target {
     else if (!(await this.isUploaded())) await checkTrustedPublisher(this.#registry);
   }
 
+  /** Leaves out the empty version that only reserves the name: see docs/internals/publishing.md. */
   async versions(): Promise<string[]> {
-    return Object.keys((await this.#packument()).versions ?? {});
+    return Object.keys((await this.#packument()).versions ?? {}).filter((one) => one !== "0.0.0");
   }
 
   async isUploaded(): Promise<boolean> {
