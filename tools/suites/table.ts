@@ -130,7 +130,7 @@ export const SUITES: Groups = {
     ["deploy", "deploy/main.ts", 1, "micromamba, Debian, root", "chart, compose file, alerts"],
     ["windows", "systems/main.ts", 4, "Debian, root", "the package under Wine, or --native"],
     ["release-check", "release/main.ts", 3, "Debian, root", "archive, package and image"],
-    ["upgrade", "release/upgrade.ts", 3, "git, micromamba, Debian, root", "upgrade under Kubernetes"],
+    ["upgrade", "release/upgrade.ts", 3, "git, micromamba, Debian, root", "under Kubernetes"],
     ["publish", "publish/main.ts", 10, "micromamba, Debian, root", "upload to registries, install"],
     ["machine", "machine/main.ts", 25, "micromamba, Debian, root", "systemd, Docker and a kubelet"],
     ["sites", "release/sites.ts", 2, "Debian, root", "a site 60 ms away takes over, and back"],
