@@ -248,7 +248,8 @@ const scenario = (
 
 export const CLUSTER_SCENARIOS: readonly Scenario[] = [
   scenario("a cluster", [...ASKED, ...FAILING, ...LEADERS, ...OLDER, ...MEETING], CALM),
-  scenario("members of a cluster", [...CHANGES, ...DYING]),
+  scenario("members of a cluster", CHANGES),
+  scenario("a cluster with a dead member", DYING),
   scenario("a cluster on the move", MOVING),
   scenario("a cluster without a majority", ALONE),
 ];
