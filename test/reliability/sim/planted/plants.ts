@@ -555,6 +555,7 @@ export const FOCUS: Readonly<Record<string, string>> = {
   ...DAMAGE_FOCUS,
   ...READ_FOCUS,
   "vote-before-sync": "crashAt,isolate",
+  "campaign-before-sync": "crashAt,isolate",
   "ack-before-sync": "crashAt",
   "pages-before-log": "slowLog,power",
   "vote-forgotten": "kill,isolate",
