@@ -106,6 +106,8 @@ async function loseAll(): Promise<number> {
   await Promise.all([backup.stop("SIGKILL"), ...cluster.nodes.map((node) => node.kill())]);
   await load.stop();
   const { revision } = await restore([]);
+  const stored = await storedRevision();
+  assert.ok(revision >= stored, `the restore ends at ${revision}, but the backup has ${stored}`);
   const missing = [...load.acknowledged].filter(([each]) => each > revision);
   return lostMs - Math.min(lostMs, ...missing.map(([, timeMs]) => timeMs));
 }
