@@ -1,11 +1,9 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import type { ClusterMember, MemberRole } from "../../../../src/state/cluster/index.ts";
 import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/bootstrap.ts";
-import { type Config, makeConfig } from "../../../../src/server/config/config.ts";
-import { parseFlags } from "../../../../src/server/config/flags.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
-import { RETENTION_MS } from "../features/auto-compaction.ts";
 import { Health } from "../progress/health.ts";
+import { configOf } from "../settings/config.ts";
 import { Agreement } from "./agreement.ts";
 import { Clock } from "./clock.ts";
 import type { Life } from "./life.ts";
@@ -14,9 +12,6 @@ import { Network } from "./network.ts";
 import { PeerLinks } from "./peer-links.ts";
 import type { Plan } from "./plan.ts";
 import { Trace } from "./trace.ts";
-
-const TICK_MS = 50;
-export const ELECTION_MS = 500;
 
 /** All machines, the network between them, and the checks that compare their members. */
 export class Cluster {
@@ -57,7 +52,7 @@ export class Cluster {
       this.machines.push(this.replica);
       if (plan.machines > 1) this.follower = this.machines[random.below(plan.machines)];
     }
-    this.founding = foundByConfig(this.configOf("m1"));
+    this.founding = foundByConfig(configOf(plan, "m1"));
   }
 
   /** The machines that have a member. */
@@ -136,44 +131,5 @@ export class Cluster {
         if (!isBack && life.isReachable) life.arrive(() => life.inbox.reportGone(id));
       });
     }
-  }
-
-  configOf(name: string): Config {
-    const urlOf = (machine: string) => `http://${machine}:2380`;
-    const founders = this.machines.slice(0, this.plan.machines);
-    const cluster = founders.map((machine) => `${machine.name}=${urlOf(machine.name)}`);
-    const { settings, spares, hasRoles, hasChurn } = this.plan;
-    const flags = {
-      name,
-      "data-dir": "/data",
-      "initial-cluster": cluster.join(","),
-      "initial-advertise-peer-urls": urlOf(name),
-      "heartbeat-interval": `${TICK_MS}`,
-      "election-timeout": `${ELECTION_MS}`,
-      "max-snapshots": "2",
-      "max-learners": `${(hasRoles ? 1 + Math.max(1, spares) : 1) + (hasChurn ? 1 : 0)}`,
-      "max-wals": "2",
-      "watch-progress-notify-interval": "1s",
-      ...(this.plan.hasAutoCompaction && { "auto-compaction-retention": `${RETENTION_MS}ms` }),
-    };
-    const given = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
-    const config = makeConfig(parseFlags(given, {}));
-    return {
-      ...config,
-      ...settings,
-      checksReconfiguration: !hasChurn,
-      hasFairShares: this.plan.hasShares === true || this.plan.hasFullShare === true,
-      features: {
-        ...config.features,
-        compactHashCheck: true,
-        initialCorruptCheck: settings.checksInitially,
-        // A leader whose clock stood still while it was paused does not notice the pause.
-        fastLeaseKeepAlive: !this.plan.faults.some(
-          (fault) =>
-            fault.kind === "depose" || (fault.kind === "pause" && fault.clock === "stands"),
-        ),
-      },
-      batchOperationsMax: settings.batchOperations,
-    };
   }
 }

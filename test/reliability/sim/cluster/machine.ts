@@ -7,6 +7,7 @@ import { STORE_BYTES } from "../features/full-share.ts";
 import { MEMORY_LIMIT_BYTES } from "../features/shares.ts";
 import { prolongEntries } from "../long-entries.ts";
 import { boundUpkeep } from "../progress/waits.ts";
+import { configOf } from "../settings/config.ts";
 import type { Cluster } from "./cluster.ts";
 import { type End, Life } from "./life.ts";
 import { MachineClock } from "./machine-time.ts";
@@ -85,7 +86,7 @@ export class Machine {
       name: this.name,
       clock: this.clock,
       disk: this.#disk,
-      config: cluster.configOf(this.name),
+      config: configOf(cluster.plan, this.name),
       memory: {
         limitBytes: cluster.plan.hasShares ? MEMORY_LIMIT_BYTES : Infinity,
         heldBytes: () => this.heldBytes,

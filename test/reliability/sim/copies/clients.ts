@@ -1,7 +1,8 @@
 import { EMPTY_BYTES, textToBytes } from "../../../../src/common/base/index.ts";
 import { api, encodeMessage } from "../../../../src/wire/proto/index.ts";
 import type { Answer, Request } from "../../../lib/history/index.ts";
-import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { ELECTION_MS } from "../settings/config.ts";
 import { Dialer } from "../cluster/dialer.ts";
 import { encode } from "../cluster/encode.ts";
 import type { Machine } from "../cluster/machine.ts";

@@ -17,7 +17,8 @@
 import { SLICE } from "../../../../src/common/base/index.ts";
 import { api } from "../../../../src/wire/proto/index.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
-import { Cluster, ELECTION_MS } from "../cluster/cluster.ts";
+import { Cluster } from "../cluster/cluster.ts";
+import { ELECTION_MS } from "../settings/config.ts";
 import type { Machine } from "../cluster/machine.ts";
 import { GOOD_NETWORK } from "../cluster/network.ts";
 import { Operator } from "../cluster/operator.ts";

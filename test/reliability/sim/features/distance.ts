@@ -1,5 +1,6 @@
 import { Prng } from "../../../../src/common/base/index.ts";
-import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { ELECTION_MS } from "../settings/config.ts";
 
 /** The longest round trip that the guide to production allows, and one at which elections overlap. */
 const ROUND_TRIP_MS = { advised: ELECTION_MS / 10, excessive: ELECTION_MS / 3 };

@@ -1,7 +1,8 @@
 import { requestTimeoutMs } from "../../../../src/consensus/member/index.ts";
 import type { Operation, Request } from "../../../lib/history/index.ts";
 import { insist, type Load, perform } from "../cluster/client.ts";
-import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { ELECTION_MS } from "../settings/config.ts";
 import { Dialer } from "../cluster/dialer.ts";
 import { leaseOf } from "../cluster/encode.ts";
 import { THROTTLE } from "../cluster/machine-time.ts";
