@@ -151,6 +151,7 @@ export class PeerLinks implements NetworkPort {
     const { to } = message;
     const meta = message.snapshot?.meta;
     this.#around.say(`=> ${this.#hosts.get(to)} snapshot ${meta?.term}/${meta?.index}`);
+    this.#around.sent(message);
     this.#snapshots.set(to, image);
     const done = (isOk: boolean) => {
       if (this.#snapshots.get(to) !== image) return;
