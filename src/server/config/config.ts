@@ -83,6 +83,8 @@ export interface Config {
   readonly memoryScale?: number;
   /** The memory for entries that members need after a snapshot. Without it, there is no limit. */
   readonly heldEntriesBytesMax?: number;
+  /** Replaces the time between two checkpoints of a lease. As in etcd, no flag sets it. */
+  readonly leaseCheckpointSeconds?: number;
   readonly bootstrapDefragThresholdMb: number;
   readonly keepAlive: { minMs: number; intervalMs: number; timeoutMs: number };
   readonly watchProgressMs: number;

@@ -27,9 +27,10 @@ const LEASE_CHECKPOINT_SECONDS = 300;
 /** An empty state over a page file, for `openState` to fill. */
 export function newState(db: Db, { config, logger, ids, time, onRevision }: StateParts): State {
   const { leaseCheckpoint, leaseCheckpointPersist } = config.features;
+  const { leaseCheckpointSeconds = LEASE_CHECKPOINT_SECONDS } = config;
   return assembleState(db, {
     ttlSecondsMin: ttlSecondsMin(config),
-    checkpointSeconds: leaseCheckpoint ? LEASE_CHECKPOINT_SECONDS : undefined,
+    checkpointSeconds: leaseCheckpoint ? leaseCheckpointSeconds : undefined,
     compactionBatch: config.compactionBatch,
     tokenTtlMs: config.auth.tokenTtlMs,
     logger,

@@ -24,20 +24,40 @@ const FEATURES = {
   autoCompaction: (plan) => ({ ...plan, hasAutoCompaction: true }),
   repacking: (plan) => ({ ...plan, hasRepacking: true }),
   distance: (plan) => ({ ...plan, hasDistance: true }),
+  // The next ones only set flags, for which `configOf` asks `hasFeature`.
+  noPreVote: (plan) => plan,
+  checkpoints: (plan) => plan,
 } as const satisfies Record<string, (plan: Plan) => Plan>;
 
 export type Feature = keyof typeof FEATURES;
 
 const ALL = Object.keys(FEATURES) as readonly Feature[];
 
+/** CI runs the seeds up to this one. */
+export const SAMPLE_SEEDS = 10;
+/** So few seeds cannot leave it to chance whether these features meet elections and crashes. */
+const IN_SAMPLE: Partial<Record<Feature, readonly number[]>> = {
+  noPreVote: [2, 4, 7, 9],
+  checkpoints: [1, 3, 4, 5, 6, 8, 9],
+};
+
+/** The bounds of `Progress` are not promised with these features. */
+const UNTIMED: readonly Feature[] = ["noPreVote"];
+
 /** Each feature comes with a third of the seeds, whatever else these have. */
 export function drawFeatures(seed: number): Feature[] {
   const random = new Prng(seed ^ 0xfea7);
-  return ALL.filter(() => random.oneIn(3));
+  const fixed = seed <= SAMPLE_SEEDS ? IN_SAMPLE : {};
+  return ALL.filter((feature) => fixed[feature]?.includes(seed) ?? random.oneIn(3));
 }
 
-/** Gives a plan exactly these features. Throws for an unknown name. */
-export function withFeatures(plan: Plan, features: readonly Feature[]): Plan {
+export function hasFeature(plan: Plan, feature: Feature): boolean {
+  return plan.features?.includes(feature) === true;
+}
+
+/** Gives a plan exactly those of the features that it can have. Throws for an unknown name. */
+export function withFeatures(plan: Plan, wanted: readonly Feature[]): Plan {
+  const features = wanted.filter((one) => !(plan.checksProgress && UNTIMED.includes(one)));
   const unknown = features.find((one) => !ALL.includes(one));
   if (unknown !== undefined) throw new Error(`there is no feature ${unknown}, but ${ALL}`);
   const bare: Plan = { ...plan, hasUsers: false, hasRollbacks: false, features };

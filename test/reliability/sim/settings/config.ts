@@ -2,6 +2,7 @@ import { type Config, makeConfig } from "../../../../src/server/config/config.ts
 import { parseFlags } from "../../../../src/server/config/flags.ts";
 import type { Plan } from "../cluster/plan.ts";
 import { RETENTION_MS } from "../features/auto-compaction.ts";
+import { hasFeature } from "../features/plan.ts";
 
 const TICK_MS = 50;
 export const ELECTION_MS = 500;
@@ -30,11 +31,15 @@ export function configOf(plan: Plan, name: string): Config {
   return {
     ...config,
     ...settings,
+    preVote: !hasFeature(plan, "noPreVote"),
+    leaseCheckpointSeconds: 1,
     checksReconfiguration: !hasChurn,
     hasFairShares: plan.hasShares === true || plan.hasFullShare === true,
     features: {
       ...config.features,
       compactHashCheck: true,
+      leaseCheckpoint: hasFeature(plan, "checkpoints"),
+      leaseCheckpointPersist: hasFeature(plan, "checkpoints") && plan.seed % 2 === 0,
       initialCorruptCheck: settings.checksInitially,
       // A leader whose clock stood still while it was paused does not notice the pause.
       fastLeaseKeepAlive: !plan.faults.some(
