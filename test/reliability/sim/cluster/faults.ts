@@ -1,6 +1,7 @@
 import { MESSAGE_TYPE } from "../../../../src/wire/proto/index.ts";
 import type { Damages } from "../damage/damages.ts";
 import { isDamage } from "../damage/plan.ts";
+import { PeerProxy } from "../late/proxy.ts";
 import { endOf } from "../progress/plan.ts";
 import { type Load, perform } from "./client.ts";
 import { Dialer } from "./dialer.ts";
@@ -51,8 +52,10 @@ export class Faults {
     this.#cluster = cluster;
     this.#operator = operator;
     this.#load = load;
-    for (const fault of cluster.plan.faults) {
-      cluster.clock.at(fault.at, () => {
+    const { plan, network, clock } = cluster;
+    if (plan.conditions.hasProxy) network.proxy = new PeerProxy(clock, plan.seed ^ 0x9e1d);
+    for (const fault of plan.faults) {
+      clock.at(fault.at, () => {
         if (!this.#isOver) this.#begin(fault);
       });
     }
@@ -62,8 +65,11 @@ export class Faults {
     this.#isOver = true;
     for (const end of this.#ends) end();
     this.#ends.clear();
-    this.#cluster.network.mendAll();
-    this.#cluster.network.conditions = GOOD_NETWORK;
+    const { network } = this.#cluster;
+    network.mendAll();
+    network.conditions = GOOD_NETWORK;
+    network.proxy?.flush();
+    network.proxy = undefined;
   }
 
   #begin(fault: Fault): void {

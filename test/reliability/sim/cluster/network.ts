@@ -1,4 +1,5 @@
 import { Prng } from "../../../../src/common/base/index.ts";
+import type { PeerProxy } from "../late/proxy.ts";
 import type { Clock } from "./clock.ts";
 
 /** The state of the whole network. */
@@ -13,6 +14,8 @@ export interface NetworkConditions {
   readonly isOrdered: boolean;
   /** Connections of clients that break, per thousand messages. */
   readonly brokenPerMille: number;
+  /** Whether a run that begins with these conditions has a `PeerProxy` until its faults end. */
+  readonly hasProxy?: boolean;
 }
 
 export const GOOD_NETWORK: NetworkConditions = {
@@ -29,6 +32,7 @@ export const GOOD_NETWORK: NetworkConditions = {
  */
 export class Network {
   conditions: NetworkConditions = GOOD_NETWORK;
+  proxy: PeerProxy | undefined;
   readonly #clock: Clock;
   readonly #random: Prng;
   /** Number of cuts in each direction, and the time of the latest repair. */

@@ -12,6 +12,7 @@ import type {
   SnapshotSink,
 } from "../../../../src/consensus/member/index.ts";
 import { MESSAGE_TYPE, type Message } from "../../../../src/wire/proto/index.ts";
+import type { Held } from "../late/proxy.ts";
 import type { Network } from "./network.ts";
 
 /** Another member, as `PeerLinks` see it. */
@@ -74,11 +75,13 @@ export class PeerLinks implements NetworkPort {
   constructor(around: LinkContext, inbox: PeerInbox) {
     this.#around = around;
     this.#inbox = inbox;
+    around.network.proxy?.started(around.name);
   }
 
   setPeer(id: bigint, peerUrls: readonly string[]): void {
     const isNew = !this.#hosts.has(id);
     this.#hosts.set(id, machineAt(peerUrls[0]!));
+    this.#around.network.proxy?.changed(this.#around.name);
     if (isNew) this.#around.after(DIAL_MS, () => this.#dial(id));
   }
 
@@ -94,6 +97,7 @@ export class PeerLinks implements NetworkPort {
   removePeer(id: bigint): void {
     this.#hosts.delete(id);
     this.#senders.delete(id);
+    this.#around.network.proxy?.changed(this.#around.name);
   }
 
   activeSince(id: bigint): number | undefined {
@@ -117,27 +121,58 @@ export class PeerLinks implements NetworkPort {
     if (host === undefined) return;
     const { network, name } = this.#around;
     this.#around.sent(message);
+    network.proxy?.sent(name, message);
     const hasEntries = message.type === MESSAGE_TYPE.app && message.entries.length > 0;
     if (hasEntries && network.losingEntries.has(name)) return;
+    const bytes = copyMessage(message);
+    const held = this.#held(host, bytes, (peer) => this.#hand(peer, bytes));
+    if (network.proxy?.delays(message.type)) {
+      this.#around.say(`-> ${host} ${describe(message)}, held`);
+      return network.proxy.hold(held);
+    }
     // Proposals are not doubled, because a doubled proposal would be applied twice. TCP prevents
     // that in a real cluster.
     const mayDouble = message.type !== MESSAGE_TYPE.prop;
     const arrivals = network.arrivals(name, host, mayDouble);
     const copies = arrivals.length === 1 ? "" : ` x${arrivals.length}`;
     this.#around.say(`-> ${host} ${describe(message)}${copies}`);
-    if (arrivals.length === 0) this.#around.after(1, () => this.#inbox.reportUnreachable(to));
-    const bytes = copyMessage(message);
-    for (const ms of arrivals) this.#around.after(ms, () => this.#deliver(host, bytes));
+    if (arrivals.length === 0) this.#miss(to, held);
+    // A message that has left does not end with its sender.
+    for (const ms of arrivals) this.#around.afterAnyway(ms, () => this.#deliver(bytes, held));
   }
 
-  #deliver(host: string, message: Message): void {
-    const peer = this.#reach(host);
-    if (peer === undefined) return this.#inbox.reportUnreachable(message.to);
-    if (peer.inbox.isRemoved(this.#inbox.ids.memberId)) return this.#around.removed();
-    // A forwarded proposal or read names the member that made it, and not the one that sends it.
-    if (peer.inbox.isRemoved(message.from) || peer.inbox.ids.memberId !== message.to) return;
-    if (peer.links) peer.links.#senders.set(message.from, this.#around.name);
+  #deliver(message: Message, held: Held): void {
+    const peer = this.#reach(held.to);
+    if (peer === undefined) return this.#miss(message.to, held);
+    this.#around.network.proxy?.passed(held);
+    if (!peer.inbox.isRemoved(this.#inbox.ids.memberId)) this.#hand(peer, message);
+    else this.#around.after(0, () => this.#around.removed());
+  }
+
+  #miss(to: bigint, held: Held): void {
+    this.#around.network.proxy?.missed(held);
+    this.#around.after(1, () => this.#inbox.reportUnreachable(to));
+  }
+
+  #hand(peer: Peer, message: Message): void {
+    if (!admits(peer, message)) return;
+    if (peer.links) peer.links.#senders.set(this.#inbox.ids.memberId, this.#around.name);
     peer.arrive(() => peer.inbox.receive(copyMessage(message)));
+  }
+
+  /** Prepares the late arrival of a message, or else of a call. The sender learns nothing of it. */
+  #held(host: string, message: Message | undefined, hand: (peer: Peer) => void): Held {
+    const around = this.#around;
+    const sentAt = around.now();
+    const deliver = (): boolean => {
+      const peer = around.peerOn(host);
+      if (peer?.isAlive !== true) return false;
+      const what = message === undefined ? "call" : describe(message);
+      around.say(`~> ${host} ${what}, ${Math.round(around.now() - sentAt)} ms late`);
+      hand(peer);
+      return true;
+    };
+    return { from: around.name, to: host, type: message?.type, deliver };
   }
 
   /** The process on another machine, if the network can reach it now. */
@@ -167,7 +202,11 @@ export class PeerLinks implements NetworkPort {
     const host = this.#hosts.get(message.to);
     const peer = host === undefined ? undefined : this.#reach(host);
     try {
-      if (host === undefined || peer === undefined) return false;
+      if (host === undefined || peer === undefined || !admits(peer, message)) return false;
+      if (this.#around.network.proxy?.delays(message.type)) {
+        await this.#holdSnapshot(host, message, image);
+        return false;
+      }
       const sink = await this.#over(host, peer, async () => peer.inbox.receiveSnapshot(message));
       if (sink === undefined || !("write" in sink)) return false;
       const upload = { peer, sink };
@@ -180,6 +219,14 @@ export class PeerLinks implements NetworkPort {
     }
   }
 
+  /** The proxy reads the whole request before it passes any of it on. */
+  async #holdSnapshot(host: string, message: Message, image: SnapshotImage): Promise<void> {
+    const parts: Uint8Array[] = [];
+    for (let at = 0; at < image.sizeBytes; at += PART_BYTES) parts.push(await readPart(image, at));
+    const hand = (peer: Peer): void => peer.arrive(() => void handSnapshot(peer, message, parts));
+    this.#around.network.proxy?.hold(this.#held(host, message, hand));
+  }
+
   async #copy(
     image: SnapshotImage,
     host: string,
@@ -187,10 +234,8 @@ export class PeerLinks implements NetworkPort {
   ): Promise<boolean> {
     const there = (work: () => Promise<void>, options?: { isStreamed: boolean }) =>
       this.#over(host, peer, () => work().then(() => true), options);
-    for (let at = 0; at < image.sizeBytes; ) {
-      const part = new Uint8Array(Math.min(PART_BYTES, image.sizeBytes - at));
-      await image.read(at, part);
-      at += part.length;
+    for (let at = 0; at < image.sizeBytes; at += PART_BYTES) {
+      const part = await readPart(image, at);
       if ((await there(() => sink.write(part), { isStreamed: true })) === true) continue;
       peer.arrive(() => void sink.abort());
       return false;
@@ -293,7 +338,13 @@ export class PeerLinks implements NetworkPort {
     const host = this.#hosts.get(id);
     const peer = host === undefined ? undefined : this.#reach(host);
     const unreached = { kind: "unreached", reason: "no way there" } as const;
-    if (host === undefined || peer === undefined) return unreached;
+    if (host === undefined) return unreached;
+    // The transport repeats calls. An answer needs its connection, so only the request can be late.
+    const held = this.#held(host, undefined, (later) =>
+      later.arrive(() => void ask(later.inbox).catch(() => {})),
+    );
+    this.#around.network.proxy?.[peer === undefined ? "missed" : "passed"](held);
+    if (peer === undefined) return unreached;
     const late = new Promise<undefined>((resolve) =>
       this.#around.after(timeoutMs, () => resolve(undefined)),
     );
@@ -304,6 +355,29 @@ export class PeerLinks implements NetworkPort {
   stop(): Promise<void> {
     this.#isStopped = true;
     return Promise.resolve();
+  }
+}
+
+/** As in `Transport.refusalOf`. A forwarded proposal or read is `from` the member that made it. */
+function admits({ inbox }: Peer, { from, to }: Message): boolean {
+  return !inbox.isRemoved(from) && inbox.ids.memberId === to;
+}
+
+async function readPart(image: SnapshotImage, at: number): Promise<Uint8Array> {
+  const part = new Uint8Array(Math.min(PART_BYTES, image.sizeBytes - at));
+  await image.read(at, part);
+  return part;
+}
+
+async function handSnapshot(peer: Peer, m: Message, parts: readonly Uint8Array[]): Promise<void> {
+  const sink = admits(peer, m) ? peer.inbox.receiveSnapshot(m) : undefined;
+  if (sink === undefined || !("write" in sink)) return;
+  try {
+    for (const part of parts) await sink.write(part);
+    await sink.finish();
+  } catch {
+    // As in the transport, the error only ends the request.
+    await sink.abort().catch(() => {});
   }
 }
 

@@ -134,7 +134,7 @@ export function drawPlan(
   const machines = kinds === undefined ? drawn : size;
   const hasSpares = kinds === undefined ? random.oneIn(2) : kinds.includes("join");
   const spares = machines > 1 && hasSpares ? 1 + random.below(2) : 0;
-  const conditions = drawConditions(random);
+  const conditions = { ...drawConditions(random), hasProxy: !new Prng(seed ^ 0x1a7e).oneIn(4) };
   return {
     seed,
     ms,
