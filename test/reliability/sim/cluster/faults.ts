@@ -2,6 +2,7 @@ import { MESSAGE_TYPE } from "../../../../src/wire/proto/index.ts";
 import type { Damages } from "../damage/damages.ts";
 import { isDamage } from "../damage/plan.ts";
 import { PeerProxy } from "../late/proxy.ts";
+import { refusePeers } from "../late/refusal.ts";
 import { endOf } from "../progress/plan.ts";
 import { type Load, perform } from "./client.ts";
 import { Dialer } from "./dialer.ts";
@@ -97,6 +98,8 @@ export class Faults {
         return this.#find(fault.who).clock.freeze(ms, fault.clock);
       case "depose":
         return void this.#depose(fault);
+      case "refuse":
+        return void refusePeers(this.#cluster, this.#load, ms);
       case "pauseOfAll":
         for (const { clock } of this.#cluster.machines) clock.freeze(ms, "goes");
         return;

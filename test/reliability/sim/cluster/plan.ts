@@ -24,6 +24,8 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "cut"; readonly from: Who; readonly to: Who }
   /** The leader is replaced without noticing, and a client then reads at `who`. */
   | { readonly kind: "depose"; readonly who: Who }
+  /** The others take a live leader for dead, see `refusePeers`. */
+  | { readonly kind: "refuse" }
   | { readonly kind: "flap"; readonly who: Who }
   | { readonly kind: "storm"; readonly conditions: NetworkConditions }
   | { readonly kind: "clientsCut"; readonly who: Who }
@@ -208,11 +210,12 @@ function drawFaults(
   return faults;
 }
 
-/** Only a third of the seeds get these, because they rule out `fastLeaseKeepAlive`. */
+/** Only a third of the seeds get "depose", because it rules out `fastLeaseKeepAlive`. */
 function drawDeposals(seed: number, machines: number, ms: number): Fault[] {
   const random = new Prng(seed ^ 0xde90);
-  const times = Array.from({ length: random.oneIn(3) ? 3 : 0 }, () => 1500 + random.below(ms));
-  return times.filter((at) => at < ms).map((at) => drawFault(random, "depose", machines, at));
+  const kind = random.oneIn(3) ? "depose" : "refuse";
+  const times = Array.from({ length: 3 }, () => 1500 + random.below(ms));
+  return times.filter((at) => at < ms).map((at) => drawFault(random, kind, machines, at));
 }
 
 const KINDS_OF_ONE: readonly Fault["kind"][] = [
@@ -287,6 +290,9 @@ export function drawFault(random: Prng, kind: Fault["kind"], machines: number, a
     case "depose":
       // The others need up to two election timeouts for a new leader.
       return { ...base, kind, who, ms: 1200 };
+    case "refuse":
+      // The leader steps down within two election timeouts.
+      return { ...base, kind, ms: 1500 };
     case "crashAt": {
       const of = PLACES[random.below(PLACES.length)]!;
       return { ...base, kind, who, of, isKill: random.oneIn(4) };
