@@ -148,6 +148,9 @@ const LINES: ByRelease<string> = {
     "quordctl import profiles.yaml --profile prod --prefix prod/ && quordctl get prod/ --prefix",
     "quordctl import shop.toml --in-parts --prefix parts/ && quordctl get parts/ --prefix",
   ],
+  "45c30fc5": [
+    "quordctl put expiring 1 --ttl 600 > /dev/null && quordctl get expiring --prefix --keys-only -w json | grep -c lease",
+  ],
 };
 
 /** Sizes of files, durations, ids of leases, and what depends on them or on the start's timing. */

@@ -14,6 +14,7 @@ export const VERSIONS = [
   { commit: "d201de1a", version: "1.1.0" },
   // This build reports 1.1.0, and has most changes of 1.2.0.
   { commit: "677c4165", version: undefined },
+  { commit: "45c30fc5", version: "1.2.0" },
 ] as const;
 
 export type Release = (typeof VERSIONS)[number]["commit"];

@@ -119,8 +119,7 @@ export const REPLICAS: Part = storedPart({
   since: "7d46c9a0",
   accepted: [],
   async write(fixture) {
-    const lines = ROLES.map((role, at) => `m${at + 1}=http://127.0.0.${at + 1}:2380 ${role}\n`);
-    fixture.write({ members: lines.join("") });
+    fixture.write({ members: listOf(ROLES) });
     const members = await startReady(fixture, [1, 2, 3, 4]);
     await fixture.run("quordctl put k 1", "quordctl --endpoints 127.0.0.4:2379 get k");
     for (const member of members.toReversed()) await member.stop();
@@ -136,6 +135,30 @@ export const REPLICAS: Part = storedPart({
     );
   },
 });
+
+/** While a voter is down, a second replica joins only if the leader has that voter's last answer. */
+export const PEER_FEATURES: Part = storedPart({
+  name: "peer-features",
+  since: "45c30fc5",
+  accepted: [],
+  async write(fixture) {
+    fixture.write({ members: listOf(["", "", "", "replica"]) });
+    await startReady(fixture, [1, 2, 3, 4]);
+    // The two voters that start again must each have stored the answers of three peers.
+    await fixture.run(
+      "until [ $(grep -o true m[12].etcd/member/wal/peer-features | wc -l) = 6 ]; do sleep 0.2; done",
+    );
+  },
+  async read(fixture) {
+    fixture.write({ members: listOf(["", "", "", "replica", "replica"]) });
+    await startReady(fixture, [1, 2, 5]);
+    await fixture.show("quordctl member list | cut -d , -f 4,6 | sort");
+  },
+});
+
+function listOf(roles: readonly string[]): string {
+  return roles.map((role, at) => `m${at + 1}=http://127.0.0.${at + 1}:2380 ${role}\n`).join("");
+}
 
 function startReady(fixture: Fixture, numbers: readonly number[]): Promise<Daemon[]> {
   const start = (n: number): Promise<Daemon> =>
