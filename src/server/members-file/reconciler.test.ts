@@ -46,9 +46,10 @@ class Leader implements MemberPort {
   };
   readonly membership: MemberPort["membership"] = {
     connectedPeers: () => [...this.connected].map(idOf),
-    propose: async (change) => {
+    propose: async (change, leaving = []) => {
       const isLearner = change.kind === "add" && change.member.isLearner;
       this.#step = `${change.kind}${isLearner ? " learner" : ""} ${nameOf(change.id)}`;
+      if (leaving.length > 0) this.#step += `, while ${leaving.map(nameOf)} leaves`;
       return this.members;
     },
   };
@@ -128,6 +129,13 @@ test("a leader decides by the members that it has after the read", async () => {
     return undefined;
   };
   assert.deepEqual(await leader.run("abc", LOST_DISK), ["add learner C"]);
+});
+
+test("an addition counts on a voter's removal only if a majority confirms the list", async () => {
+  const run = (listOfB: string): Promise<string[]> =>
+    new Leader().run("abd", [serving("b", listOfB), empty("d", "abd")]);
+  assert.deepEqual(await run("abcd"), ["add learner d"]);
+  assert.deepEqual(await run("abd"), ["add learner d, while c leaves"]);
 });
 
 test("a voter without a stream is not removed while it answers raft", async () => {

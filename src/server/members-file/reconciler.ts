@@ -160,8 +160,8 @@ export class Reconciler {
       if (failure !== undefined) return waits.refused("the leader is not listed", failure.message);
     }
     if (step.kind !== "change") return undefined;
-    const { change, why } = step;
-    const outcome = await member.membership.propose(change);
+    const { change, why, leaving } = step;
+    const outcome = await member.membership.propose(change, leaving);
     if (isRefused(outcome)) return waits.refused(why, outcome.message);
     const fields = { change: change.kind, "member-id": idToHex(change.id), why };
     logger.info("changed the members by the members file", fields);

@@ -15,7 +15,6 @@ export {
   lineOf,
   type MemberList,
   parseList,
-  lineFor,
   roleIn,
   standsFor,
   votingLines,

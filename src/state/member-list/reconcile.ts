@@ -41,7 +41,13 @@ export type MemberStep =
   | { readonly kind: "settled" }
   | { readonly kind: "wait"; readonly wait: Wait }
   /** Propose this change. `why` is for the log. */
-  | { readonly kind: "change"; readonly change: Change; readonly why: string }
+  | {
+      readonly kind: "change";
+      readonly change: Change;
+      readonly why: string;
+      /** With an addition: the unlisted members, if a majority of the voters confirms the list. */
+      readonly leaving?: readonly bigint[];
+    }
   /** The leader is not listed, so another voter must lead and remove it. */
   | { readonly kind: "transfer"; readonly to: bigint };
 
@@ -228,14 +234,14 @@ function dropLearner(
   why: string,
   round: Round,
 ): MemberStep | undefined {
-  const isConfirmed = isMajority(round.voters, (voter) => agrees(voter, round));
+  const isConfirmed = majorityAgrees(round);
   return learner !== undefined && isConfirmed ? remove(learner, why) : undefined;
 }
 
 /** Adds the future voters as learners, one at a time. One that is gone gives way to the next. */
 function grow(round: Round): MemberStep | undefined {
   const { cluster, voting } = round;
-  const addition = firstOf(voting, (slot) => add(slot, cluster));
+  const addition = firstOf(voting, (slot) => add(slot, round));
   const learners = voting.flatMap((slot) =>
     slot.member?.isLearner && !claimsReplica(slot) ? slot.member : [],
   );
@@ -246,7 +252,7 @@ function grow(round: Round): MemberStep | undefined {
 
 /** A release that cannot read the word keeps its old list, and as a leader could remove a replica. */
 function addReplica(slot: Slot, round: Round): MemberStep | undefined {
-  return unawareOf(slot.line, round).length === 0 ? add(slot, round.cluster) : undefined;
+  return unawareOf(slot.line, round).length === 0 ? add(slot, round) : undefined;
 }
 
 /** The voters that have reported a list in which this line is not a replica's. */
@@ -258,14 +264,16 @@ function unawareOf({ name }: Line, round: Round): ClusterMember[] {
 }
 
 /** Adds an empty process as a learner, however many learners there are. */
-function add({ line, answer, member }: Slot, cluster: ClusterState): MemberStep | undefined {
+function add({ line, answer, member }: Slot, round: Round): MemberStep | undefined {
+  const { cluster, unlisted } = round;
   if (member !== undefined || answer.state !== "empty") return undefined;
   const { id } = answer;
   if (cluster.removedIds.includes(id)) return undefined;
   const learner = { id, peerUrls: [line.url], isLearner: true, name: "", clientUrls: [] };
   const learnersMax = cluster.members.filter(({ isLearner }) => isLearner).length + 1;
   const change: Change = { kind: "add", id, member: learner, learnersMax };
-  return { kind: "change", change, why: `${line.name} is listed and empty` };
+  const leaving = majorityAgrees(round) ? unlisted.map((one) => one.id) : [];
+  return { kind: "change", change, why: `${line.name} is listed and empty`, leaving };
 }
 
 /**
@@ -328,6 +336,11 @@ function shrink(round: Round): MemberStep | undefined {
   // The leader is not among them, or it would have handed over to one that stays.
   const next = leaving.find((one) => !confirms(one)) ?? leaving[0]!;
   return remove(next, `${namesOf([next]).join()} is not listed`);
+}
+
+/** Whether a majority of the voters has the leader's list, which by itself may be stale. */
+function majorityAgrees(round: Round): boolean {
+  return isMajority(round.voters, (voter) => agrees(voter, round));
 }
 
 /** Whether a member is active, and has reported the leader's list in this round. */

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
+import { memberOf } from "../../../state/member-list/testkit.ts";
+import { isRefused } from "./membership.ts";
 
 const clusterTest = testWith({ size: 3, flags: ["--strict-reconfig-check=false"] });
 
@@ -91,7 +93,7 @@ for (const who of ["voter", "replica"] as const) {
 for (const isKept of [true, false]) {
   const claim = isKept
     ? "a member knows after its restart that an absent voter allows more learners"
-    : "the limit is not raised while an absent voter is unknown, and still listed";
+    : "the limit is not raised while an absent voter is unknown, unless it is leaving";
   clusterTest(claim, async (cluster) => {
     await cluster.join("replica");
     const [absent, asked] = cluster.followers as [Server, Server];
@@ -103,7 +105,10 @@ for (const isKept of [true, false]) {
     await cluster.sleep(6000);
     assert.match(await addLearner(asked, "x"), isKept ? /^ok$/ : /does not say whether/);
     if (isKept) return;
-    absent.isListed = false;
-    assert.equal(await addLearner(asked, "x"), "ok");
+    const member = memberOf("x", { isLearner: true });
+    const change = { kind: "add", id: member.id, member, learnersMax: 2 } as const;
+    const { membership } = asked.member;
+    assert.ok(isRefused(await membership.propose(change, [asked.id])));
+    assert.ok(!isRefused(await membership.propose(change, [absent.id])));
   });
 }

@@ -5,7 +5,7 @@
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { type ClusterMember, idToHex, type MemberRole } from "../../../state/cluster/index.ts";
-import type { NetworkPort, PeerFeatures, Ports } from "../ports.ts";
+import type { NetworkPort, PeerFeatures, PeerFeaturesPort } from "../ports.ts";
 
 export interface LearnerLimitOptions {
   readonly memberId: bigint;
@@ -23,9 +23,8 @@ export function limitBesideReplicas({ state, roleOf }: LearnerLimitOptions): num
   return mustRaise ? learners.length + 1 : undefined;
 }
 
-export interface RaiseCheckOptions
-  extends LearnerLimitOptions,
-    Pick<Ports, "isListed" | "peerFeatures"> {
+export interface RaiseCheckOptions extends LearnerLimitOptions {
+  readonly peerFeatures?: PeerFeaturesPort | undefined;
   readonly tickMs: number;
   readonly every: (ms: number, work: () => void) => void;
   readonly spawn: (work: Promise<unknown>) => void;
@@ -58,17 +57,24 @@ export class RaiseCheck {
     every(tickMs, () => this.#askNewlyConnected());
   }
 
-  /** Resolves to undefined if the limit may be raised now. */
-  async refusal(): Promise<Failure | undefined> {
-    const obstacles = await Promise.all(this.#others().map((one) => this.#obstacleAt(one)));
+  /**
+   * Resolves to undefined if the limit may be raised now. `leaving` has the members that are left
+   * out of a members file which a majority of the voters has confirmed.
+   */
+  async refusal(leaving: readonly bigint[]): Promise<Failure | undefined> {
+    const obstacles = await Promise.all(
+      this.#others().map((one) => this.#obstacleAt(one, leaving)),
+    );
     const obstacle = obstacles.find((one) => one !== undefined);
     const { code, message } = fail("tooManyLearners");
     return obstacle === undefined ? undefined : { code, message: `${message}: ${obstacle}` };
   }
 
-  async #obstacleAt(member: ClusterMember): Promise<string | undefined> {
-    const { id, name, isLearner } = member;
-    const { network, roleOf, isListed } = this.#options;
+  async #obstacleAt(
+    { id, name, isLearner }: ClusterMember,
+    leaving: readonly bigint[],
+  ): Promise<string | undefined> {
+    const { network, roleOf } = this.#options;
     const isAway = (): boolean => network.activeSince(id) === undefined;
     const isReplica = isLearner && roleOf(id) === "replica";
     const hasAnswered = !(isReplica && isAway()) && (await this.#ask(id));
@@ -77,8 +83,8 @@ export class RaiseCheck {
     if (raises === false)
       return `${who} is etcd, or quord before 0.9.1; upgrade it, remove a learner, or raise --max-learners on all members, the older ones first`;
     // An unknown member must not hold up the repair of a voter if the quorum will not rely on it:
-    // a learner, or a voter that is removed as soon as its successor has joined.
-    const isDispensable = isLearner || isListed?.(member) === false;
+    // a learner, or a voter that is to be removed when its successor has joined.
+    const isDispensable = isLearner || leaving.includes(id);
     if (hasAnswered || isReplica || (isAway() && (raises || isDispensable))) return undefined;
     return `${who} does not say whether it allows more; start it, or remove it`;
   }
