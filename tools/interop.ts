@@ -16,6 +16,13 @@ const BUILD_TESTS = ["test", "-c", "-buildvcs=false"];
 const ROBUSTNESS: Adaptation = {
   added: "robustness",
   edits: [
+    // etcd's reader of WALs panics at an entry that its own traffic never makes, and quord lists
+    // the alarms before it removes a leader.
+    {
+      file: "robustness/report/wal.go",
+      find: /raftReq\.DowngradeInfoSet != nil/,
+      replace: "$&, listsAlarms(raftReq.Alarm)",
+    },
     // Another request's delete of the same key does not show that a failed transaction was stored.
     // See "The search for an order" in docs/internals/robustness.md.
     {

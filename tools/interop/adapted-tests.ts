@@ -13,20 +13,6 @@ export interface Adaptation {
   readonly edits: readonly Edit[];
 }
 
-/**
- * By the added folder, the edits that call its Go code. etcd's reader of WALs panics at an entry
- * that its own traffic never makes, and quord lists the alarms before it removes a leader.
- */
-const CALLS: Readonly<Record<string, readonly Edit[]>> = {
-  robustness: [
-    {
-      file: "robustness/report/wal.go",
-      find: /raftReq\.DowngradeInfoSet != nil/,
-      replace: "$&, listsAlarms(raftReq.Alarm)",
-    },
-  ],
-};
-
 /** Makes the copy, and returns the flag with which `go` uses it in the module at `cwd`. */
 export function adaptTests(cwd: string, { added, edits }: Adaptation): string {
   const go = (...args: string[]): string => execFileSync("go", args, { cwd, encoding: "utf8" });
@@ -37,8 +23,7 @@ export function adaptTests(cwd: string, { added, edits }: Adaptation): string {
   cpSync(JSON.parse(go("mod", "download", "-json", SUITE)).Dir, copy, { recursive: true });
   execFileSync("chmod", ["-R", "u+w", copy]);
   cpSync(join(import.meta.dirname, added), copy, { recursive: true });
-  const all = [...(CALLS[added] ?? []), ...edits];
-  for (const [path, own] of Map.groupBy(all, ({ file }) => join(copy, file)))
+  for (const [path, own] of Map.groupBy(edits, ({ file }) => join(copy, file)))
     writeFileSync(path, applyEdits(readFileSync(path, "utf8"), own));
   for (const file of ["go.mod", "go.sum"]) cpSync(join(cwd, file), join(work, file));
   go("mod", "edit", `-replace=${SUITE}=${copy}`, join(work, "go.mod"));
