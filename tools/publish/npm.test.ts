@@ -29,6 +29,12 @@ function mockExchange(t: TestContext, status: number): void {
   });
 }
 
+test("the empty version that reserves the name is not a release", async (t) => {
+  const versions = { "0.0.0": {}, "10.0.0": {} };
+  t.mock.method(globalThis, "fetch", async () => Response.json({ versions }));
+  assert.deepEqual(await new NpmPackage(tarball).versions(), ["10.0.0"]);
+});
+
 test("a trusted publisher needs no token", async (t) => {
   mockExchange(t, 201);
   await new NpmPackage(tarball).check();
