@@ -100,6 +100,16 @@ test("no flipped bit makes an entry look torn that ends in zero, as stamped ones
   }
 });
 
+test("three zeros at the end of a record do not explain a flipped bit, but four can", () => {
+  for (const zeros of [1, 2, 3, 4]) {
+    const encoder = new RecordEncoder(PLACE.crc);
+    encoder.entry({ term: 1, index: 1, type: 0, data: new Uint8Array(40).fill(9, 0, -zeros) });
+    const bytes = Buffer.concat([encoder.view()], 1024);
+    bytes[bytes.lastIndexOf(9)]! ^= 1;
+    assert.equal(lacksPart(bytes, PLACE), zeros === 4, `${zeros} zeros`);
+  }
+});
+
 test("a record whose length became zero is complete", () => {
   const { bytes } = lastRecord(100);
   assert.ok(!lacksPart(bytes.fill(0, 0, 8), PLACE));

@@ -107,3 +107,19 @@ test("the clearing of a checkpoint ends when its entry is applied, or refused", 
   log.refusal = fail("tooManyRequests");
   await expiry.clearCheckpoint(lessor.get(1n)!);
 });
+
+test("a checkpoint that is proposed while an older one is being cleared still counts", async () => {
+  const { lessor, log, clock, expiry } = leases({ count: 1, ttlSeconds: 10, checkpointSeconds: 2 });
+  const lease = lessor.get(1n)!;
+  const cleared = expiry.clearCheckpoint(lease);
+  clock.now = 2000;
+  expiry.check();
+  log.pending.shift()!.waiter.settle(DONE);
+  await cleared;
+  assert.equal(expiry.hasCheckpoint(lease), true);
+
+  const clearedAgain = expiry.clearCheckpoint(lease);
+  for (const { waiter } of log.pending) waiter.settle(DONE);
+  await clearedAgain;
+  assert.equal(expiry.hasCheckpoint(lease), false);
+});
