@@ -1,108 +1,87 @@
 /**
  * The Raft paper ("In Search of an Understandable Consensus Algorithm", extended version): one test
  * for each sentence that can be tested on one member. This is member 1. The tests send it the
- * messages of the others.
+ * messages of the others. Pre-votes are off, because the paper has none.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../common/base/index.ts";
-import { MemoryStorage } from "./memory-storage.ts";
-import { RawNode, type Ready } from "./raw-node.ts";
-import { EMPTY_CONF_STATE } from "./storage.ts";
+import { entriesOf, Host, ids, newDisk } from "./testkit.ts";
 import { type Entry, MESSAGE_TYPE, type Message, message, type Role } from "./types.ts";
 
 const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
 
-interface Server {
-  readonly node: RawNode;
-  readonly storage: MemoryStorage;
-}
-
-function ids(count: number): bigint[] {
-  return Array.from({ length: count }, (_, i) => BigInt(i + 1));
-}
-
 /** A member of a group of `size` that restarts in `term` with a log of entries of these terms. */
 function server(
   size: number,
   start: { term?: number; log?: readonly number[]; random?: (bound: number) => number } = {},
-): Server {
+): Host {
   const { term = 1, log = [], random = () => 0 } = start;
-  const storage = new MemoryStorage();
-  const confState = { ...EMPTY_CONF_STATE, voters: ids(size) };
-  storage.applySnapshot({ meta: { index: 0, term: 0, confState }, data: new Uint8Array(0) });
-  storage.append(entries(1, log));
-  storage.setHardState({ term, vote: 0n, commit: 0 });
+  const disk = newDisk(size);
+  disk.append(entries(1, log));
+  disk.setHardState({ term, vote: 0n, commit: 0 });
   const ticks = { electionTicks: ELECTION_TICKS, heartbeatTicks: HEARTBEAT_TICKS };
   const limits = { messageBytesMax: Infinity, inflightMessagesMax: 256 };
-  return { node: new RawNode({ id: 1n, storage, random, ...ticks, ...limits }), storage };
+  return new Host({ id: 1n, random, ...ticks, ...limits }, disk);
 }
 
 function entries(from: number, terms: readonly number[]): Entry[] {
   return terms.map((term, i) => ({ term, index: from + i, type: 0, data: new Uint8Array(0) }));
 }
 
-function turn({ node, storage }: Server): Ready {
-  const ready = node.ready();
-  if (ready.hardState !== undefined) storage.setHardState(ready.hardState);
-  storage.append(ready.entries);
-  node.advance();
-  return ready;
-}
-
-/** Returns all messages of a member, until it has no more work. */
-function sent(it: Server): Message[] {
+/** Does all the work of a member, and returns what it has sent and applied. */
+function work(it: Host): { messages: Message[]; committed: Entry[] } {
   const messages: Message[] = [];
-  while (it.node.hasReady) {
-    const ready = turn(it);
-    messages.push(...ready.messages, ...ready.messagesAfterAppend);
+  const committed: Entry[] = [];
+  while (it.hasWork) {
+    messages.push(...it.takeReady().messages, ...it.endWrite());
+    committed.push(...it.endApply());
   }
-  return messages;
+  return { messages, committed };
 }
 
-/** Returns all that a member applies, until it has no more work. */
-function applied(it: Server): string[] {
-  const all: string[] = [];
-  while (it.node.hasReady) all.push(...turn(it).committed.map(name));
-  return all;
+function sent(it: Host): Message[] {
+  return work(it).messages;
+}
+
+function applied(it: Host): string[] {
+  return work(it).committed.map(name);
 }
 
 function name({ term, index }: Entry): string {
   return `${term}/${index}`;
 }
 
-function logOf({ storage }: Server): string[] {
-  const { lastIndex } = storage;
-  if (lastIndex === 0) return [];
-  return (storage.entries({ from: 1, to: lastIndex + 1, bytesMax: Infinity }) ?? []).map(name);
+function logOf({ disk }: Host): string[] {
+  return entriesOf(disk).map(name);
 }
 
-function receive(it: Server, fields: Partial<Message> & Pick<Message, "type">): void {
+function receive(it: Host, fields: Partial<Message> & Pick<Message, "type">): void {
   it.node.step(message({ to: 1n, from: 2n, term: term(it), ...fields }));
 }
 
-function term({ node }: Server): number {
+function term({ node }: Host): number {
   return node.status().term;
 }
 
-function role({ node }: Server): Role {
+function role({ node }: Host): Role {
   return node.status().softState.role;
 }
 
-function tick(it: Server, ticks: number): void {
+function tick(it: Host, ticks: number): void {
   for (let i = 0; i < ticks; i++) it.node.tick();
 }
 
 /** The same member as a candidate, in the next term. */
-function candidate(size: number, start: { term?: number; log?: readonly number[] } = {}): Server {
+function candidate(size: number, start: { term?: number; log?: readonly number[] } = {}): Host {
   const it = server(size, start);
   it.node.campaign();
   sent(it);
   return it;
 }
 
-function leader(size: number, start: { term?: number; log?: readonly number[] } = {}): Server {
+function leader(size: number, start: { term?: number; log?: readonly number[] } = {}): Host {
   const it = candidate(size, start);
   for (const from of ids(size).slice(1)) receive(it, { type: MESSAGE_TYPE.voteResp, from });
   sent(it);
@@ -114,7 +93,7 @@ function beat(from: bigint, inTerm: number): Message {
   return message({ type: MESSAGE_TYPE.heartbeatResp, to: 1n, from, term: inTerm });
 }
 
-const anyone: readonly (() => Server)[] = [() => server(3), () => candidate(3), () => leader(3)];
+const anyone: readonly (() => Host)[] = [() => server(3), () => candidate(3), () => leader(3)];
 
 test("a server whose current term is smaller than another's updates it (§5.1)", () => {
   for (const start of anyone) {
@@ -227,8 +206,17 @@ test("a vote is remembered over a restart (§5.2)", () => {
   const it = server(3);
   receive(it, { type: MESSAGE_TYPE.vote, from: 2n, term: 5 });
   sent(it);
-  const { hardState } = it.storage.initialState();
-  assert.deepEqual(hardState, { term: 5, vote: 2n, commit: 0 });
+  it.restart();
+  assert.deepEqual([term(it), it.node.status().vote], [5, 2n]);
+});
+
+test("a server updates stable storage before it responds (figure 2)", () => {
+  for (const type of [MESSAGE_TYPE.vote, MESSAGE_TYPE.app]) {
+    const it = server(3);
+    receive(it, { type, term: 5 });
+    assert.deepEqual(it.takeReady().messages, []);
+    assert.equal(it.endWrite()[0]!.reject, false);
+  }
 });
 
 test("a candidate that hears of a leader of its term or a later one follows it (§5.2)", () => {

@@ -78,8 +78,8 @@ const NO_PROGRESS: ProgressMap = new Map();
 
 /**
  * One member of a raft group. Messages, proposals and ticks change it, and `ready` returns the work
- * that follows. It has no clock, disk or network: the owner does the work of each Ready, calls
- * `advance` and asks for the next one.
+ * that follows. It has no clock, disk or network: the owner does the work of each Ready, and
+ * reports its end as `ready` explains.
  *
  * Bytes that are given to it (in proposals and entries) are not copied. They must not change until
  * the entry is durable and applied.
