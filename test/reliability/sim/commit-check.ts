@@ -1,10 +1,10 @@
 /** Checks each commit of a database file on a simulated disk, by all that bbolt assumes. */
 import { equalBytes } from "../../../src/common/base/index.ts";
-import { Db, pageOverflow } from "../../../src/storage/bolt/index.ts";
+import { Db, type PageSource, pageOverflow } from "../../../src/storage/bolt/index.ts";
 import { assertSound, checkOf } from "../../../src/storage/bolt/testkit.ts";
 import type { SimFile } from "./disk.ts";
 
-const PAGE_BYTES = 4096;
+export const PAGE_BYTES = 4096;
 
 /**
  * Whether a write will change a meta page. A start writes both again unchanged, which is no commit:
@@ -30,17 +30,20 @@ export function checkCommit(file: SimFile, position: number): void {
 }
 
 function pagesOf(file: SimFile, first: number, count = 1): Uint8Array {
-  const bytes = new Uint8Array(count * PAGE_BYTES);
-  file.read(bytes, first * PAGE_BYTES);
-  return bytes;
+  return file.bytes(first * PAGE_BYTES, count * PAGE_BYTES, "written");
 }
 
-/** Opens the database by the newer of these meta pages. Its reads are no calls of the disk. */
-export function openDb(file: SimFile, metas: readonly [number, number] = [0, 1]): Db {
+/** Reads the pages of a file, without calls of the disk. */
+export function sourceOf(file: SimFile): PageSource {
   const read = (id: number): Uint8Array => {
     const first = pagesOf(file, id);
     return pageOverflow(first) === 0 ? first : pagesOf(file, id, 1 + pageOverflow(first));
   };
+  return { read };
+}
+
+/** Opens the database by the newer of these meta pages. */
+export function openDb(file: SimFile, metas: readonly [number, number] = [0, 1]): Db {
   const [meta0, meta1] = [pagesOf(file, metas[0]), pagesOf(file, metas[1])];
-  return Db.open({ source: { read }, meta0, meta1, fileSizeBytes: file.size });
+  return Db.open({ source: sourceOf(file), meta0, meta1, fileSizeBytes: file.size });
 }

@@ -3,7 +3,7 @@ import { crc32c, Prng } from "../../../src/common/base/index.ts";
 import type { FileIo } from "../../../src/storage/disk/index.ts";
 import { systemError } from "../../../src/storage/disk/memory-files.ts";
 import { checkCommit, isCommit } from "./commit-check.ts";
-import { type Disk, SimFile } from "./disk.ts";
+import { type Disk, type DiskChange, SimFile, type Unsynced } from "./disk.ts";
 
 /** The clock that file calls need. */
 export interface DiskTime {
@@ -159,7 +159,7 @@ export class DiskCalls implements FileIo {
     return this.#call(creates ? "create" : "open", path, () => {
       if (creates) this.#disk.create(path, new SimFile());
       const file = this.#disk.isDirectory(path) ? undefined : this.#disk.file(path);
-      if ((flags & constants.O_TRUNC) !== 0) file?.truncate(0);
+      if (file !== undefined && (flags & constants.O_TRUNC) !== 0) this.#truncate(file, 0);
       const fd = this.#nextFd++;
       const isSynced = (flags & constants.O_DSYNC) !== 0;
       this.#open.set(fd, { path, file, isSynced, failuresReported: file?.failedSyncs ?? 0 });
@@ -203,16 +203,11 @@ export class DiskCalls implements FileIo {
     const what = `${path} ${position}+${bytes.length}${content}`;
     const begin = (part: Uint8Array): Begun<number> => {
       const commits = isCommit(file, path, position, part);
-      const unsynced = file.write(part, position);
+      const change = { kind: "bytes", file, position, bytes: part } as const;
+      const unsynced = this.#change(change, () => file.write(part, position));
       const value = part.length;
-      try {
-        if (commits) checkCommit(file, position);
-      } catch (error) {
-        // The member would take it for a failure of the disk, which is no violation.
-        if (this.#time.onUncaught === undefined) void Promise.reject(error);
-        else this.#time.onUncaught(error);
-      }
-      return isSynced ? { value, opened, end: () => file.sync(unsynced) } : { value };
+      if (commits) this.#check(() => checkCommit(file, position));
+      return isSynced ? { value, opened, end: () => this.#sync(file, unsynced) } : { value };
     };
     const half = bytes.subarray(0, bytes.length >>> 1);
     const fail = () => {
@@ -238,10 +233,42 @@ export class DiskCalls implements FileIo {
     const { path, file } = opened;
     if (file !== undefined) {
       const unsynced = file.unsynced();
-      return { value: undefined, opened, end: () => file.sync(unsynced) };
+      return { value: undefined, opened, end: () => this.#sync(file, unsynced) };
     }
     const changes = this.#disk.unsyncedNames(path);
-    return { value: undefined, end: () => this.#disk.syncNames(changes) };
+    const end = (): void => {
+      this.#disk.syncNames(changes);
+      this.#check(() => this.#disk.observer?.changed("names", "synced"));
+    };
+    return { value: undefined, end };
+  }
+
+  #sync(file: SimFile, unsynced: Unsynced): void {
+    file.sync(unsynced);
+    this.#check(() => this.#disk.observer?.changed("bytes", "synced"));
+  }
+
+  #truncate(file: SimFile, length: number): void {
+    this.#change({ kind: "bytes", file, position: length }, () => file.truncate(length));
+  }
+
+  /** Makes a change, and shows it to the disk's observer before and after. */
+  #change<T>(change: DiskChange, make: () => T): T {
+    const { observer } = this.#disk;
+    this.#check(() => observer?.changes(change));
+    const result = make();
+    this.#check(() => observer?.changed(change.kind === "bytes" ? "bytes" : "names", "written"));
+    return result;
+  }
+
+  /** The member must not see a check's error. It would take it for a failure of the disk. */
+  #check(check: () => void): void {
+    try {
+      check();
+    } catch (error) {
+      if (this.#time.onUncaught === undefined) void Promise.reject(error);
+      else this.#time.onUncaught(error);
+    }
   }
 
   #failSync(opened: OpenFile): void {
@@ -251,7 +278,7 @@ export class DiskCalls implements FileIo {
 
   truncate(fd: number, length: number): Promise<void> {
     return this.#call("truncate", `${this.#opened(fd).path} ${length}`, () => {
-      this.#file(fd).truncate(length);
+      this.#truncate(this.#file(fd), length);
       return DONE;
     });
   }
@@ -262,11 +289,17 @@ export class DiskCalls implements FileIo {
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.#call("rename", `${from} ${to}`, () => ({ value: this.#disk.rename(from, to) }));
+    return this.#call("rename", `${from} ${to}`, () => {
+      const change = { kind: "rename", file: this.#disk.file(from), path: to } as const;
+      return { value: this.#change(change, () => this.#disk.rename(from, to)) };
+    });
   }
 
   unlink(path: string): Promise<void> {
-    return this.#call("unlink", path, () => ({ value: this.#disk.unlink(path) }));
+    return this.#call("unlink", path, () => {
+      const change = { kind: "unlink", file: this.#disk.file(path), path } as const;
+      return { value: this.#change(change, () => this.#disk.unlink(path)) };
+    });
   }
 
   mkdir(path: string): Promise<void> {

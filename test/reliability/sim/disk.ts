@@ -2,7 +2,8 @@
  * A disk in memory that knows what was synced. After a power loss, each unsynced sector and each
  * unsynced change of a directory may be there or not, independent of the others.
  */
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
+import { equalBytes } from "../../../src/common/base/index.ts";
 import { systemError } from "../../../src/storage/disk/memory-files.ts";
 
 /** A disk writes a sector completely or not at all. */
@@ -10,6 +11,22 @@ export const SECTOR_BYTES = 512;
 
 /** Decides for each unsynced change whether it survives the power loss. */
 export type Survives = () => boolean;
+
+/** The most and the least that a power loss can leave. A process sees the first. */
+export const VIEWS = ["written", "synced"] as const;
+export type View = (typeof VIEWS)[number];
+
+/** What a process is about to do to a file. Without `bytes`, it cuts the file at `position`. */
+export type DiskChange = { readonly file: SimFile } & (
+  | { readonly kind: "bytes"; readonly position: number; readonly bytes?: Uint8Array }
+  | { readonly kind: "rename" | "unlink"; readonly path: string }
+);
+
+/** Follows the file calls of the process that runs on a disk. */
+export interface DiskObserver {
+  changes(change: DiskChange): void;
+  changed(what: "bytes" | "names", view: View): void;
+}
 
 const ZEROS = new Uint8Array(SECTOR_BYTES);
 
@@ -25,6 +42,10 @@ class Cell<T> {
   constructor(value: T) {
     this.current = value;
     this.#durable = value;
+  }
+
+  in(view: View): T {
+    return view === "synced" ? this.#durable : this.current;
   }
 
   put(value: T, stamp: number): void {
@@ -84,15 +105,32 @@ export class SimFile {
     return this.#size.current;
   }
 
-  read(bytes: Uint8Array, position: number): number {
-    const end = Math.min(this.size, position + bytes.length);
+  read(bytes: Uint8Array, position: number, view: View = "written"): number {
+    const end = Math.min(this.#size.in(view), position + bytes.length);
     for (let at = position; at < end; ) {
       const { sector, from, to } = partAt(at, end);
-      const found = this.#sectors.get(sector)?.current ?? ZEROS;
+      const found = this.#sectors.get(sector)?.in(view) ?? ZEROS;
       bytes.set(found.subarray(from, to), at - position);
       at += to - from;
     }
     return Math.max(0, end - position);
+  }
+
+  /** A copy of a part of the file, with zeros beyond its end. */
+  bytes(position: number, length: number, view: View): Uint8Array {
+    const bytes = new Uint8Array(length);
+    this.read(bytes, position, view);
+    return bytes;
+  }
+
+  /** Whether the sectors of a part have the same `bytes` in both views. */
+  isSynced(position: number, length: number): boolean {
+    for (let at = position; at < position + length; at += SECTOR_BYTES) {
+      const cell = this.#sectors.get(Math.floor(at / SECTOR_BYTES));
+      const synced = at < this.#size.in("synced") ? cell?.in("synced") : ZEROS;
+      if (cell && cell.current !== synced && !equalBytes(cell.current, synced!)) return false;
+    }
+    return true;
   }
 
   write(bytes: Uint8Array, position: number): Unsynced {
@@ -205,6 +243,7 @@ export class Disk {
   readonly #names = new Map<string, Node>([["/", DIRECTORY]]);
   readonly #durableNames = new Map(this.#names);
   #unsynced: NameChange[] = [];
+  observer: DiskObserver | undefined;
 
   /** Adds a directory or a file that is durable. */
   place(path: string, node: Node = DIRECTORY): void {
@@ -234,6 +273,16 @@ export class Disk {
     return paths
       .filter((path) => dirname(path) === directory)
       .map((path) => path.slice(path.lastIndexOf("/") + 1));
+  }
+
+  /** The files of a directory by their names; none if the view lacks the directory. */
+  filesIn(directory: string, view: View): Map<string, SimFile> {
+    const names = view === "synced" ? this.#durableNames : this.#names;
+    const files = new Map<string, SimFile>();
+    for (const [path, node] of names.has(directory) ? names : []) {
+      if (node !== DIRECTORY && dirname(path) === directory) files.set(basename(path), node);
+    }
+    return files;
   }
 
   create(path: string, node: Node): void {

@@ -1,12 +1,8 @@
-import { bytesToHex } from "../../../src/common/base/index.ts";
 import type { Member } from "../../../src/consensus/member/index.ts";
 import { confStateOf } from "../../../src/state/cluster/index.ts";
 import { ENTRY_TYPE, MESSAGE_TYPE, type Message } from "../../../src/wire/proto/index.ts";
-import type { EntryHistory } from "./entry-history.ts";
 
 export interface QuorumsOptions {
-  /** All entries that any member has applied, and so may have acknowledged. */
-  readonly entries: EntryHistory;
   /** The number of entries with which the cluster was founded. */
   readonly founders: number;
   readonly say: (violation: string) => void;
@@ -19,36 +15,27 @@ export interface QuorumsOptions {
  * 1. Raft's configuration is the one that the committed log gives at the member's position.
  * 2. A member that starts has at most one change of the members that it does not know to be
  *    committed. One that campaigns has at most one beyond its configuration (thesis §4.1).
- * 3. A read index, and the state that a read sees, cover all that was applied anywhere before.
  */
 export class Quorums {
   readonly #options: QuorumsOptions;
   /** The member list after each committed change, in the order of the log. */
   readonly #changes: { readonly index: number; readonly members: string }[] = [];
-  /** By the context of each request for a read index, the last entry when it was sent. */
-  readonly #asked = new Map<string, number>();
 
   constructor(options: QuorumsOptions) {
     this.#options = options;
   }
 
-  /** Checks a member that starts, and from then on its entries and reads. */
+  /** Checks a member that starts, and from then on its entries. */
   observe(name: string, member: Member): void {
     const known = Math.max(member.committedIndex, positionOf(member));
     this.#checkChangesAfter(known, `${name} starts`, member);
     this.#checkConfiguration(name, member);
     this.#observeEntries(name, member);
-    this.#observeReads(name, member);
   }
 
   /** Checks a message that leaves a member. */
   sent(name: string, member: Member, m: Message): void {
-    if (m.type === MESSAGE_TYPE.readIndex) {
-      const context = contextOf(m);
-      if (!this.#asked.has(context)) this.#asked.set(context, this.#options.entries.lastIndex);
-    } else if (m.type === MESSAGE_TYPE.readIndexResp) {
-      this.#checkReadIndex(name, m);
-    } else if (m.type === MESSAGE_TYPE.vote && member.raftStatus().softState.role === "candidate") {
+    if (m.type === MESSAGE_TYPE.vote && member.raftStatus().softState.role === "candidate") {
       this.#checkChangesAfter(positionOf(member), `${name} campaigns`, member);
       this.#checkConfiguration(name, member);
     }
@@ -73,22 +60,6 @@ export class Quorums {
       });
   }
 
-  #observeReads(name: string, member: Member): void {
-    const { entries, say } = this.#options;
-    const linearizable = member.linearizable.bind(member);
-    member.linearizable = (waiter) => {
-      const { lastIndex } = entries;
-      linearizable({
-        ready: () => {
-          const { appliedIndex } = member.state;
-          if (appliedIndex < lastIndex) say(`${name} reads at ${appliedIndex}, not ${lastIndex}`);
-          waiter.ready();
-        },
-        fail: (failure) => waiter.fail(failure),
-      });
-    };
-  }
-
   #checkConfiguration(name: string, member: Member): void {
     const { founders, say } = this.#options;
     const position = positionOf(member);
@@ -108,24 +79,11 @@ export class Quorums {
     }
     if (changes.length > 1) say(`${what} at entry ${index}, before the changes ${changes}`);
   }
-
-  #checkReadIndex(name: string, m: Message): void {
-    const { entries, say } = this.#options;
-    const needed = this.#asked.get(contextOf(m)) ?? 0;
-    // A deposed leader may miss entries of later terms, since the asker drops its answer.
-    if (m.index < needed && entries.at(m.index + 1).term <= m.term) {
-      say(`${name} gives the read index ${m.index}, although ${needed} was applied before`);
-    }
-  }
 }
 
 /** The last entry in a member's state, or in the snapshot that is about to replace that state. */
 function positionOf({ state, raftLog }: Member): number {
   return Math.max(state.appliedIndex, state.storedIndex, raftLog.firstIndex - 1);
-}
-
-function contextOf({ entries }: Message): string {
-  return bytesToHex(entries[0]!.data);
 }
 
 function describe(voters: readonly bigint[], learners: readonly bigint[]): string {

@@ -18,7 +18,7 @@ export class Agreement {
   readonly quorums: Quorums;
   readonly #say: Say;
   readonly #now: () => number;
-  readonly #entries = new EntryHistory();
+  readonly entries = new EntryHistory();
   readonly #states: string[] = [];
   readonly #leaders = new Map<number, string>();
   readonly #model = new model.Model();
@@ -28,12 +28,12 @@ export class Agreement {
     this.#now = options.now;
     this.#say = options.say;
     this.stamps = new Stamps(options.say);
-    this.quorums = new Quorums({ ...options, entries: this.#entries });
+    this.quorums = new Quorums(options);
   }
 
   /** Index of the last entry that any member has applied. */
   get lastIndex(): number {
-    return this.#entries.lastIndex;
+    return this.entries.lastIndex;
   }
 
   get revision(): number {
@@ -90,7 +90,7 @@ export class Agreement {
   }
 
   #applied(name: string, entry: Entry): void {
-    const isNew = this.#entries.applied(entry, (what) => this.#say(`${name}: ${what}`));
+    const isNew = this.entries.applied(entry, (what) => this.#say(`${name}: ${what}`));
     if (isNew) this.#tell(entry);
   }
 

@@ -1,4 +1,5 @@
 import { concatBytes, copyBytes } from "../../../../src/common/base/index.ts";
+import type { Member } from "../../../../src/consensus/member/index.ts";
 import {
   type Caller,
   CallHooks,
@@ -6,6 +7,7 @@ import {
   Metadata,
   type ServerCall,
 } from "../../../../src/wire/grpc/index.ts";
+import type { Claims } from "../claims/claims.ts";
 import type { Clock } from "./clock.ts";
 import type { Network } from "./network.ts";
 
@@ -28,6 +30,7 @@ export interface CallEvents {
 export interface Host {
   readonly name: string;
   readonly isAlive: boolean;
+  readonly member: Member | undefined;
   serve(call: ServerCall): void;
   arrive(work: () => void): void;
   /** Open calls. They break when the process ends. */
@@ -40,6 +43,7 @@ const CANCELLED: Status = { code: 1, message: "cancelled" };
 export interface CallOptions {
   readonly clock: Clock;
   readonly network: Network;
+  readonly claims: Claims;
   /** Name of the client. */
   readonly client: string;
   /** Without a token the client is root, by its certificate. */
@@ -75,6 +79,9 @@ export class ClientCall implements ServerCall {
   #downAt = 0;
   /** The client reads nothing until then. */
   #readsAgainAt = 0;
+  /** A check for each request. Answers come in their order, and further ones belong to the last. */
+  readonly #checks: ((response: Uint8Array) => void)[] = [];
+  #answers = 0;
 
   constructor(options: CallOptions) {
     this.#options = options;
@@ -92,7 +99,10 @@ export class ClientCall implements ServerCall {
 
   write(bytes: Uint8Array): void {
     this.#up(() => {
-      if (this.#isServerOpen) this.onMessage(copyBytes(bytes), this);
+      if (!this.#isServerOpen) return;
+      const { claims, host } = this.#options;
+      this.#checks.push(claims.asked(host.member!, this.path, bytes));
+      this.onMessage(copyBytes(bytes), this);
     });
   }
 
@@ -129,6 +139,7 @@ export class ClientCall implements ServerCall {
   send(message: Message): boolean {
     if (!this.#isServerOpen) return false;
     const bytes = message instanceof Uint8Array ? copyBytes(message) : concatBytes(message);
+    (this.#checks[this.#answers++] ?? this.#checks.at(-1))?.(bytes);
     this.bufferedBytes += bytes.length;
     if (this.bufferedBytes >= CAPACITY_BYTES) this.#isFull = true;
     this.#down(() => {

@@ -2,6 +2,7 @@ import { Prng } from "../../../../src/common/base/index.ts";
 import type { ClusterMember, MemberRole } from "../../../../src/state/cluster/index.ts";
 import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/bootstrap.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
+import { Claims } from "../claims/claims.ts";
 import { Health } from "../progress/health.ts";
 import { configOf } from "../settings/config.ts";
 import { Agreement } from "./agreement.ts";
@@ -10,7 +11,7 @@ import type { Life } from "./life.ts";
 import { Machine } from "./machine.ts";
 import { Network } from "./network.ts";
 import { PeerLinks } from "./peer-links.ts";
-import type { Plan } from "./plan.ts";
+import { FASTEST, type Plan } from "./plan.ts";
 import { Trace } from "./trace.ts";
 
 /** All machines, the network between them, and the checks that compare their members. */
@@ -20,6 +21,7 @@ export class Cluster {
   readonly health = new Health();
   readonly network: Network;
   readonly agreement: Agreement;
+  readonly claims: Claims;
   readonly machines: Machine[] = [];
   /** The last of `machines`, and one of the founders, if the plan has roles. */
   readonly replica: Machine | undefined;
@@ -30,7 +32,7 @@ export class Cluster {
   /** Takes each report of damage, see `LifeOptions.damaged`. */
   onDamage: (machine: Machine, damage: Damage | undefined) => void = () => {};
   readonly plan: Plan;
-  /** Set once disks may go back. From then on, `agreement` reports nothing. */
+  /** Set once disks may go back. From then on, `agreement` and `claims` report nothing. */
   mayDisagree = false;
 
   constructor(plan: Plan) {
@@ -38,11 +40,13 @@ export class Cluster {
     const random = new Prng(plan.seed ^ 0x5eed);
     this.network = new Network(this.clock, random.next());
     this.network.conditions = plan.conditions;
-    this.agreement = new Agreement({
+    const checks = {
       now: () => this.clock.now,
-      founders: plan.machines,
-      say: (violation) => !this.mayDisagree && this.violate(violation),
-    });
+      say: (violation: string) => !this.mayDisagree && this.violate(violation),
+    };
+    this.agreement = new Agreement({ ...checks, founders: plan.machines });
+    const fastest = plan.faults.some(({ kind }) => kind === "drift") ? FASTEST : 1;
+    this.claims = new Claims({ ...checks, agreement: this.agreement, fastest });
     for (let number = 1; number <= plan.machines + plan.spares; number++) {
       const isSpare = number > plan.machines;
       this.machines.push(new Machine(`m${number}`, this, random.next(), isSpare));
@@ -95,7 +99,6 @@ export class Cluster {
 
   link(life: Life, inbox: Life["inbox"]): PeerLinks {
     const { network, clock } = this;
-    const promises = this.machines.find(({ name }) => name === life.name)?.promises;
     return new PeerLinks(
       {
         network,
@@ -111,7 +114,7 @@ export class Cluster {
         say: (what) => this.say(life.name, what),
         sent: (message) => {
           if (life.isHalted) this.violate(`${life.name} sends a message after it has found damage`);
-          promises?.sent(message);
+          this.claims.sent(life.member!, message);
           life.onSent(message);
           if (life.member) this.agreement.quorums.sent(life.name, life.member, message);
         },

@@ -1,4 +1,5 @@
 import { api, encodeMessage } from "../../../../src/wire/proto/index.ts";
+import type { Claims } from "../claims/claims.ts";
 import { type CallEvents, ClientCall, type Host, type Status } from "./call.ts";
 import type { Clock } from "./clock.ts";
 import type { Network } from "./network.ts";
@@ -7,6 +8,7 @@ import type { Network } from "./network.ts";
 export interface World {
   readonly clock: Clock;
   readonly network: Network;
+  readonly claims: Claims;
   /** Machines that belong to the cluster; `host` is undefined while no member serves there. */
   readonly machines: readonly { readonly name: string; readonly host: Host | undefined }[];
   readonly say: (who: string, what: string) => void;
@@ -34,7 +36,7 @@ export class Dialer {
    * reports the refusal later.
    */
   open(machine: string, path: string, events: CallEvents): ClientCall | undefined {
-    const { clock, network, machines } = this.world;
+    const { clock, network, claims, machines } = this.world;
     const host = machines.find(({ name }) => name === machine)?.host;
     if (host === undefined) {
       const wait = network.isOpen(this.name, machine) ? network.delay() : REFUSED_MS;
@@ -42,7 +44,7 @@ export class Dialer {
       return undefined;
     }
     const token = this.#token;
-    return new ClientCall({ clock, network, client: this.name, token, host, path, events });
+    return new ClientCall({ clock, network, claims, client: this.name, token, host, path, events });
   }
 
   /**

@@ -11,7 +11,6 @@ import { configOf } from "../settings/config.ts";
 import type { Cluster } from "./cluster.ts";
 import { type End, Life } from "./life.ts";
 import { MachineClock } from "./machine-time.ts";
-import { Promises } from "./promises.ts";
 
 /** Time until a process that ended by itself is started again. */
 const RESTART_MS = 1000;
@@ -44,7 +43,6 @@ export class Machine {
   /** Whether this machine is free for a new member. */
   isSpare: boolean;
   memberId: bigint | undefined;
-  promises = new Promises();
   /** Set for a member that joins a running cluster. */
   #bootstrap: Bootstrap | undefined;
 
@@ -82,6 +80,7 @@ export class Machine {
     const say = (what: string) => cluster.say(this.name, what);
     say("boots");
     this.#revision = 0;
+    cluster.claims.boots(this.name, this.#disk);
     this.#life = new Life({
       name: this.name,
       clock: this.clock,
@@ -122,7 +121,6 @@ export class Machine {
   join(bootstrap: Bootstrap): void {
     this.#disk = newDisk();
     this.#isOutvoted = false;
-    this.promises = new Promises();
     this.#bootstrap = bootstrap;
     this.memberId = bootstrap.ids.memberId;
     this.boot();
@@ -137,7 +135,6 @@ export class Machine {
   putBack(copy: Disk, ms: number): void {
     this.crash("killed", ms);
     this.#disk = copy;
-    this.promises = new Promises();
   }
 
   /** Ends the member. Only `found` or `join` starts a process again. */
@@ -190,10 +187,9 @@ export class Machine {
 
   #begun(member: Member): void {
     if (this.#isOutvoted) this.#cluster.violate(`${this.name} has forgotten its damage`);
-    const forgotten = this.promises.forgottenBy(member);
-    if (forgotten !== undefined) this.#cluster.violate(`${this.name} had promised ${forgotten}`);
     this.#revision = member.state.store.currentRevision;
     this.#cluster.agreement.observe(this.name, member);
+    this.#cluster.claims.observe(this, member);
     prolongEntries(member.state, () => this.hasLongEntries);
     boundUpkeep(member.state, (what) => this.#cluster.violate(`${this.name} ${what}`));
   }

@@ -1,0 +1,69 @@
+import {
+  api,
+  decodeMessage,
+  type InternalRequest,
+  REQUEST,
+} from "../../../../src/wire/proto/index.ts";
+
+/** A lease, as the committed log has it. Times are simulated milliseconds. */
+export interface LeaseFacts {
+  readonly id: bigint;
+  readonly grantedAt: number;
+  /** Infinity while it exists. */
+  endedAt: number;
+  hasExpired: boolean;
+  /** The time that a new leader would give it by its checkpoint; Infinity without one. */
+  checkpointMs: number;
+  /** The end of the latest TTL that a client was told, if the fastest clock measures it. */
+  promisedUntil: number;
+}
+
+/** The leases of the committed log, and how long clients may rely on each. */
+export class Leases {
+  readonly #fastest: number;
+  readonly #leases = new Map<bigint, LeaseFacts>();
+  readonly alive = new Set<LeaseFacts>();
+
+  /** `fastest` is the highest rate of any machine's clock. */
+  constructor(fastest: number) {
+    this.#fastest = fastest;
+  }
+
+  get(id: bigint): LeaseFacts | undefined {
+    return this.#leases.get(id);
+  }
+
+  /** The least time that a leader's clock must still give a lease at this simulated time. */
+  owedMs({ promisedUntil }: LeaseFacts, time: number): number {
+    return (promisedUntil - time) * this.#fastest;
+  }
+
+  /** Notes that a request of this time was answered with a TTL. */
+  promise(lease: LeaseFacts, askedAt: number, ttlSeconds: number): void {
+    const until = askedAt + (ttlSeconds * 1000) / this.#fastest;
+    lease.promisedUntil = Math.max(lease.promisedUntil, until);
+  }
+
+  /** Takes the next request of the committed log. */
+  apply({ field, body, cause }: InternalRequest, now: number): void {
+    if (field === REQUEST.leaseGrant) {
+      const { ID } = decodeMessage(api.LeaseGrantRequest, body.rest());
+      const unchanged = { endedAt: Infinity, hasExpired: false, checkpointMs: Infinity };
+      if (this.get(ID)?.endedAt === Infinity) return;
+      const lease = { ...unchanged, id: ID, grantedAt: now, promisedUntil: 0 };
+      this.#leases.set(ID, lease);
+      this.alive.add(lease);
+    } else if (field === REQUEST.leaseRevoke) {
+      const lease = this.get(decodeMessage(api.LeaseRevokeRequest, body.rest()).ID);
+      if (lease === undefined || !this.alive.delete(lease)) return;
+      lease.endedAt = now;
+      lease.hasExpired = cause === api.CAUSE.LEASE_EXPIRED;
+    } else if (field === REQUEST.leaseCheckpoint) {
+      const { checkpoints } = decodeMessage(api.LeaseCheckpointRequest, body.rest());
+      for (const { ID, remainingTTL } of checkpoints) {
+        const lease = this.get(ID);
+        if (lease?.endedAt === Infinity) lease.checkpointMs = remainingTTL * 1000 || Infinity;
+      }
+    }
+  }
+}
