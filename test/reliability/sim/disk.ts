@@ -116,11 +116,25 @@ export class SimFile {
     return Math.max(0, end - position);
   }
 
-  /** A copy of a part of the file, with zeros beyond its end. */
+  /** A part of the file, with zeros beyond its end. The caller must not change it. */
   bytes(position: number, length: number, view: View): Uint8Array {
+    const shared = this.#ofOneWrite(position, length, view);
+    if (shared !== undefined) return shared;
     const bytes = new Uint8Array(length);
     this.read(bytes, position, view);
     return bytes;
+  }
+
+  /** The whole sectors of a write share its buffer. So the checks of commits copy few pages. */
+  #ofOneWrite(position: number, length: number, view: View): Uint8Array | undefined {
+    const end = position + length;
+    const { sector, from } = partAt(position, end);
+    const first = this.#sectors.get(sector)?.in(view) ?? ZEROS;
+    if (first === ZEROS || end > this.#size.in(view)) return undefined;
+    for (let next = sector + 1; next * SECTOR_BYTES < end; next++) {
+      if (this.#sectors.get(next)?.in(view).buffer !== first.buffer) return undefined;
+    }
+    return new Uint8Array(first.buffer, first.byteOffset + from, length);
   }
 
   /** Whether the sectors of a part have the same `bytes` in both views. */
