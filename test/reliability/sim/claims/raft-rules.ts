@@ -1,7 +1,7 @@
 /**
  * Rules for what a member tells its peers, and for the steps that rest on their messages.
  *
- * Several writes may share a sync. So the disk can be in a later term by the time at which a message
+ * Several writes may share a sync. So the disk can be in a later term by the time that a message
  * leaves. That is as safe, because the member then never acts in the earlier term again.
  */
 import { crc32c } from "../../../../src/common/base/index.ts";

@@ -73,11 +73,13 @@ export class StoredLog {
   }
 
   /** The newest segments that follow each other without a gap, oldest first. */
-  segments(): (SegmentName & { readonly content: SimFile })[] {
+  segments(): (Omit<SegmentName, "file"> & { readonly content: SimFile })[] {
     const files = this.#disk.filesIn(DIR.wal, this.#view);
     const all = segmentsOf([...files.keys()]);
     const first = all.findLastIndex(({ sequence }, i) => all[i - 1]?.sequence !== sequence - 1);
-    return all.slice(first).map((name) => ({ ...name, content: files.get(name.file)! }));
+    return all
+      .slice(first)
+      .map(({ sequence, index, file }) => ({ sequence, index, content: files.get(file)! }));
   }
 
   /** Reads the records and the segments that have been added since the last call. */

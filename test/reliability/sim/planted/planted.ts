@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { CHURN_PLANTS } from "./churn-plants.ts";
+import { CLAIM_PLANTS } from "./claim-plants.ts";
 import { COPIES_PLANTS } from "./copies-plants.ts";
 import { FEATURE_PLANTS } from "./feature-plants.ts";
 import type { Plant } from "./plant.ts";
@@ -62,7 +63,7 @@ async function bySimulation({ name }: Plant): Promise<Finding> {
 
 /** The arguments that choose the seeds' faults. */
 function focusOf(name: string): string[] {
-  if (FEATURE_PLANTS.some((one) => one.name === name)) return [];
+  if ([...CLAIM_PLANTS, ...FEATURE_PLANTS].some((one) => one.name === name)) return [];
   if (CHURN_PLANTS.some((one) => one.name === name)) return ["--churn", "--features", ""];
   if (COPIES_PLANTS.some((one) => one.name === name)) return ["--copies"];
   const timed = PROGRESS_FOCUS.get(name);

@@ -4,6 +4,7 @@
  */
 
 import { CHURN_PLANTS } from "./churn-plants.ts";
+import { CLAIM_PLANTS } from "./claim-plants.ts";
 import { COPIES_PLANTS } from "./copies-plants.ts";
 import { FEATURE_PLANTS } from "./feature-plants.ts";
 import { FILE_PLANT_TESTS, FILE_PLANTS } from "./file-plants.ts";
@@ -545,6 +546,7 @@ export const PLANTS: readonly Plant[] = [
   ...PROGRESS_PLANTS,
   ...DAMAGE_PLANTS,
   ...CHURN_PLANTS,
+  ...CLAIM_PLANTS,
   ...COPIES_PLANTS,
   ...FEATURE_PLANTS,
   ...FILE_PLANTS,
