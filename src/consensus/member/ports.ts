@@ -9,6 +9,7 @@ import type {
 } from "../../wire/proto/index.ts";
 import type { Commit, Db, PageRange, UnusedPages } from "../../storage/bolt/index.ts";
 import type { State } from "../../state/apply/index.ts";
+import type { ClusterMember } from "../../state/cluster/index.ts";
 
 /**
  * Everything that a member needs from outside: files, network, time, and ids. The rest of this
@@ -374,6 +375,8 @@ export interface Ports {
   readonly pageFile: PageFilePort;
   readonly received: ReceivedPort;
   readonly disk: DiskPort;
+  /** Whether the members file has a line for this member now. Absent without such a file. */
+  readonly isListed?: ((member: ClusterMember) => boolean) | undefined;
   /** Absent without a members file. */
   readonly peerFeatures?: PeerFeaturesPort | undefined;
   /** Creates the links to the other members. They call this member through the inbox. */

@@ -47,7 +47,7 @@ import { maybeDefragment } from "./state.ts";
 
 export interface BootOptions
   extends Pick<MemberOptions, "listedRole" | "refusalOfRoot">,
-    Pick<Ports, "peerFeatures">,
+    Pick<Ports, "isListed" | "peerFeatures">,
     Pick<ExamineOptions, "checkPeers" | "admit">,
     Pick<DamageHandlerOptions, "onDamage"> {
   readonly config: Config;
@@ -211,12 +211,13 @@ async function settlePageFile(
 }
 
 function portsOf(
-  { connect, logger, peerFeatures }: BootOptions,
+  { connect, logger, isListed, peerFeatures }: BootOptions,
   { time, cpu, wallMs }: Host,
   disk: Pick<Ports, "disk" | "log" | "pageFile" | "received">,
 ): Ports {
   return {
     ...disk,
+    isListed,
     peerFeatures,
     connect: connect ?? (() => NO_NETWORK),
     time,

@@ -2,7 +2,13 @@ import { randomBytes } from "node:crypto";
 import type { Logger } from "../../common/observe/index.ts";
 import { dataDirPaths } from "../../storage/disk/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
-import { lineOf, reportToJson, roleIn, withExpected } from "../../state/member-list/index.ts";
+import {
+  lineOf,
+  reportToJson,
+  lineFor,
+  roleIn,
+  withExpected,
+} from "../../state/member-list/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { askVersions, type Bootstrap, checkVersions } from "../bootstrap/index.ts";
 import { type Config, startError, withCerts } from "../config/index.ts";
@@ -130,6 +136,7 @@ export class ListedHost implements HostPort {
       report: reportOf(this.observer),
       situation: () => this.observer.situation,
       listedRole: (one) => roleIn(this.observer.list, one),
+      isListed: (one) => lineFor(this.observer.list, one) !== undefined,
       peerFeatures: new PeerFeaturesFile(wal, logger),
       bootstrap: async () => {
         if (start === undefined)

@@ -87,6 +87,7 @@ export interface Listing {
   /** Takes the place of the `--initial-*` flags. */
   readonly bootstrap: () => Promise<Bootstrap>;
   readonly listedRole: KvServerOptions["listedRole"];
+  readonly isListed: KvServerOptions["isListed"];
   readonly peerFeatures: KvServerOptions["peerFeatures"];
   readonly admit: KvServerOptions["admit"];
   /** Called when the log exists, before the member sends or receives a message. */
@@ -123,7 +124,7 @@ export async function serve(
     audit: audit.log,
     credentials: openCredentials(config, logger, { threads: passwordThreads(memory) }),
     ...questionsAtStart(config, logger, links, listing),
-    ...(listing && { listedRole: listing.listedRole, peerFeatures: listing.peerFeatures }),
+    ...(listing && memberOptionsOf(listing)),
     flush: () => frontend?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,
@@ -195,6 +196,14 @@ function questionsAtStart(
 function loggingHeaders(onCall: CallHandler): CallHandler {
   const stderr = new Descriptor(2);
   return withHeaderLog(onCall, process.env["GODEBUG"], (text) => stderr.write(text));
+}
+
+function memberOptionsOf({
+  listedRole,
+  isListed,
+  peerFeatures,
+}: Listing): Pick<KvServerOptions, "listedRole" | "isListed" | "peerFeatures"> {
+  return { listedRole, isListed, peerFeatures };
 }
 
 /** Stops the member after the requests that are under way have their answers. */

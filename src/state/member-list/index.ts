@@ -15,6 +15,7 @@ export {
   lineOf,
   type MemberList,
   parseList,
+  lineFor,
   roleIn,
   standsFor,
   votingLines,

@@ -62,9 +62,14 @@ function parseLine(entry: string, earlier: MemberList): Line | string {
 export const votingLines = (list: MemberList): MemberList =>
   list.filter(({ role }) => role !== "replica");
 
+/** The line of a member, by its name or else by its URL. */
+export function lineFor(list: MemberList, member: ClusterMember): Line | undefined {
+  return lineOf(list, member.name) ?? list.find((one) => standsFor(one, member));
+}
+
 /** The role that the list gives a member. The word `replica` has no effect on a voter. */
 export function roleIn(list: MemberList, member: ClusterMember): MemberRole | undefined {
-  const line = lineOf(list, member.name) ?? list.find((one) => standsFor(one, member));
+  const line = lineFor(list, member);
   return line?.role === "replica" && !member.isLearner ? undefined : line?.role;
 }
 

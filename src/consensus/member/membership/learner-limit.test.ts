@@ -108,7 +108,10 @@ for (const isKept of [true, false]) {
     const member = memberOf("x", { isLearner: true });
     const change = { kind: "add", id: member.id, member, learnersMax: 2 } as const;
     const { membership } = asked.member;
-    assert.ok(isRefused(await membership.propose(change, [asked.id])));
+    absent.isListed = false;
+    assert.ok(isRefused(await membership.propose(change, [])));
     assert.ok(!isRefused(await membership.propose(change, [absent.id])));
+    await asked.call(RPC.Cluster.MemberRemove, { ID: member.id });
+    assert.equal(await addLearner(asked, "y"), "ok");
   });
 }

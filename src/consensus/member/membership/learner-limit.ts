@@ -5,7 +5,7 @@
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { type ClusterMember, idToHex, type MemberRole } from "../../../state/cluster/index.ts";
-import type { NetworkPort, PeerFeatures, PeerFeaturesPort } from "../ports.ts";
+import type { NetworkPort, PeerFeatures, Ports } from "../ports.ts";
 
 export interface LearnerLimitOptions {
   readonly memberId: bigint;
@@ -23,8 +23,9 @@ export function limitBesideReplicas({ state, roleOf }: LearnerLimitOptions): num
   return mustRaise ? learners.length + 1 : undefined;
 }
 
-export interface RaiseCheckOptions extends LearnerLimitOptions {
-  readonly peerFeatures?: PeerFeaturesPort | undefined;
+export interface RaiseCheckOptions
+  extends LearnerLimitOptions,
+    Pick<Ports, "isListed" | "peerFeatures"> {
   readonly tickMs: number;
   readonly every: (ms: number, work: () => void) => void;
   readonly spawn: (work: Promise<unknown>) => void;
@@ -59,9 +60,10 @@ export class RaiseCheck {
 
   /**
    * Resolves to undefined if the limit may be raised now. `leaving` has the members that are left
-   * out of a members file which a majority of the voters has confirmed.
+   * out of a members file which a majority of the voters has confirmed. For a person's learner,
+   * the file of the member that the person has asked decides.
    */
-  async refusal(leaving: readonly bigint[]): Promise<Failure | undefined> {
+  async refusal(leaving: readonly bigint[] = this.#unlisted()): Promise<Failure | undefined> {
     const obstacles = await Promise.all(
       this.#others().map((one) => this.#obstacleAt(one, leaving)),
     );
@@ -125,6 +127,10 @@ export class RaiseCheck {
     }
     this.#known = known;
     peerFeatures?.write(known);
+  }
+
+  #unlisted(): bigint[] {
+    return this.#others().flatMap((one) => (this.#options.isListed?.(one) === false ? one.id : []));
   }
 
   #others(): ClusterMember[] {

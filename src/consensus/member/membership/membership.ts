@@ -302,7 +302,7 @@ export class Membership {
    * Proposes a change without the checks of `--strict-reconfig-check`. Resolves to the members
    * right after it was applied, or to why it failed. For `leaving`, see `RaiseCheck.refusal`.
    */
-  async propose(wanted: Change, leaving: readonly bigint[] = []): Promise<ChangeOutcome> {
+  async propose(wanted: Change, leaving?: readonly bigint[]): Promise<ChangeOutcome> {
     const { state, logger, memberId, isStopped } = this.#options;
     if (wanted.kind === "add" && (wanted.learnersMax ?? 0) > state.settings.learnersMax) {
       const refusal = await this.#options.raiseCheck.refusal(leaving);

@@ -57,6 +57,7 @@ export class Server implements Peer {
   peerFeatures: PeerFeatures = new Map();
   /** Replaces its answer to peers that ask for its version, from the next start on. */
   version: PeerVersion | undefined;
+  isListed = true;
   /** The wall clock, in milliseconds since 1970. */
   wallMs: () => number = () => WALL_MS + this.time.now();
   /** How long a file call takes, by its line in the trace of the disk. */
@@ -208,6 +209,8 @@ export class Server implements Peer {
         read: async () => this.peerFeatures,
         write: (features) => void (this.peerFeatures = features),
       },
+      isListed: ({ peerUrls }) =>
+        servers.some((one) => one.isListed && peerUrls.includes(peerUrlOf(one))),
       connect: (inbox) => this.#connect(inbox),
       flush: () => this.onFlush(),
       onRemoved: () => (this.isRemoved = true),
