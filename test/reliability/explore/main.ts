@@ -15,17 +15,18 @@ import { type Budget, KINDS, type Model, search, type Verdict } from "./search.t
 
 const STORIES = [...CONSENSUS_STORIES, ...MEMBERS_FILE_STORIES];
 
-/** Bugs of `sim` and `sim-members`, each with a story that finds it. */
-const PLANTS: Readonly<Record<string, string>> = {
-  "change-over-snapshot": "grow-snapshot",
-  "commit-index-two-changes-behind": "grow",
-  "lone-voter-answers-early": "replica",
-  "read-without-quorum": "grow-late",
-  "ack-before-sync": "slow-follower",
-  "vote-forgotten": "elections",
-  "members-founds-alone": "file-twin",
-  "members-aside-before-removal": "file-repair",
-  "members-one-file-removes": "file-removal",
+/** Bugs of `sim` and `sim-members`, each with stories that must all find it. */
+const PLANTS: Readonly<Record<string, readonly string[]>> = {
+  "change-over-snapshot": ["grow-snapshot"],
+  "commit-index-two-changes-behind": ["grow"],
+  "lone-voter-answers-early": ["replica"],
+  "read-without-quorum": ["grow-late"],
+  "ack-before-sync": ["slow-follower"],
+  "vote-forgotten": ["elections"],
+  "campaign-before-sync": ["old-votes", "old-votes-no-pre-vote"],
+  "members-founds-alone": ["file-twin"],
+  "members-aside-before-removal": ["file-repair"],
+  "members-one-file-removes": ["file-removal"],
 };
 
 /** The exit code of a single story with a violation. Any other failure has the code 1. */
@@ -81,14 +82,18 @@ function linesOf(verdict: Verdict, events: ReadonlyMap<string, number>): string[
 async function findPlants(): Promise<number> {
   const names = chosenOf(Object.keys(PLANTS));
   console.log("without a bug:");
-  for (const story of new Set(names.map((name) => PLANTS[name]!))) {
+  for (const story of new Set(names.flatMap((name) => PLANTS[name]!))) {
     if ((await inOwnProcess(story)) !== 0) return 1;
   }
   let found = 0;
   for (const name of names) {
     console.log(`\nwith ${name}:`);
-    if ((await inOwnProcess(PLANTS[name]!, name)) === VIOLATED) found++;
-    else console.log("    NOT FOUND");
+    const missed: string[] = [];
+    for (const story of PLANTS[name]!) {
+      if ((await inOwnProcess(story, name)) !== VIOLATED) missed.push(story);
+    }
+    if (missed.length === 0) found++;
+    else console.log(`    NOT FOUND by ${missed.join(", ")}`);
   }
   console.log(`planted: ${found} of ${names.length} found`);
   return found === names.length ? 0 : 1;

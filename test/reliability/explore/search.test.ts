@@ -36,6 +36,16 @@ test("a state is visited again if a longer trace reaches it with fewer faults", 
   assert.deepEqual(verdict, { kind: "violated", violation: "x", trace: ["ab", "bc", "cx"] });
 });
 
+test("a key is visited again with a state that the earlier ones do not cover", async () => {
+  const model: Model<string> = {
+    ...graph({ ab: [], aB: [], Bx: [] }),
+    keyOf: (state) => state.toLowerCase(),
+    isCovered: (state, others) => others.includes(state),
+  };
+  const { verdict } = await search(model, ONE_CRASH);
+  assert.deepEqual(verdict, { kind: "violated", violation: "x", trace: ["aB", "Bx"] });
+});
+
 test("a search that is cut short is no pass", async () => {
   const { verdict } = await search(graph({ ab: ["crashes"], bc: [], cd: [] }), ONE_CRASH, 2);
   assert.equal(verdict.kind, "unfinished");

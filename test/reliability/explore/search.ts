@@ -7,6 +7,7 @@ export const KINDS = [
   "crashes",
   "interruptions",
   "delays",
+  "lateCopies",
   "snapshots",
   "lostDisks",
   "damagedDisks",
@@ -32,8 +33,10 @@ export interface Step<State> {
 
 export interface Model<State> {
   readonly first: State;
-  /** States with the same key must have the same steps. */
+  /** States with the same key must have the same steps, unless the model has `isCovered`. */
   keyOf(state: State): string;
+  /** Whether each trace from `state` within `left` is possible from one of `others` of its key. */
+  isCovered?(state: State, others: readonly State[], left: Budget): boolean;
   /** All steps from a state. It may leave out those that `left` cannot pay for. */
   stepsFrom(state: State, left: Budget): Promise<Step<State>[]> | Step<State>[];
 }
@@ -77,7 +80,7 @@ export async function search<State>(
   statesMax: number = STATES_MAX,
 ): Promise<Result> {
   const queue: Visit<State>[] = [{ state: model.first, left: budget, text: "", parent: undefined }];
-  const seen = new Map([[model.keyOf(model.first), [budget]]]);
+  const seen = new Map([[model.keyOf(model.first), [...queue]]]);
   const kinds = KINDS.filter((kind) => canPay(budget, [kind]));
   const unspent = new Set(kinds);
   const events = new Map<string, number>();
@@ -98,9 +101,13 @@ export async function search<State>(
       const key = model.keyOf(state);
       const earlier = seen.get(key) ?? [];
       // An earlier visit with as much left of every kind reaches all that this one does, no later.
-      if (earlier.some((had) => kinds.every((kind) => had[kind]! >= left[kind]!))) continue;
-      seen.set(key, earlier.concat(left));
-      queue.push({ state, left, text, parent });
+      const others = earlier
+        .filter((had) => kinds.every((kind) => had.left[kind]! >= left[kind]!))
+        .map((had) => had.state);
+      if (others.length > 0 && (model.isCovered?.(state, others, left) ?? true)) continue;
+      const visit = { state, left, text, parent };
+      seen.set(key, earlier.concat(visit));
+      queue.push(visit);
     }
   }
   const missing = [...shows.filter((event) => !events.has(event)), ...unspent];

@@ -4,12 +4,13 @@
  * partition can begin or end between two steps, at no cost.
  */
 import { MESSAGE_TYPE, messageName } from "../../../../src/wire/proto/index.ts";
-import { type Budget, canPay, type Kind } from "../search.ts";
+import { canPay, type Kind } from "../search.ts";
+import { type Copies, copiesOf, NO_COPIES } from "./copies.ts";
 import { type Database, EMPTY_DATABASE, laterOf } from "./database.ts";
 import { TWO_HISTORIES } from "./invariants.ts";
 import type { Delivery, Disk, Input } from "./machine.ts";
 import type { Member, Reaction } from "./member.ts";
-import type { Event } from "./stories.ts";
+import type { ConsensusStory, Event } from "./stories.ts";
 
 /** One way in which a step can end. */
 export interface Outcome {
@@ -18,6 +19,8 @@ export interface Outcome {
   readonly applied: Database;
   /** A message that arrives in a later step, or never. */
   readonly delayed: Delivery | undefined;
+  /** All that was sent of the types that the story copies. */
+  readonly copies: Copies;
   readonly text: string;
   readonly costs: readonly Kind[];
   readonly events: readonly Event[];
@@ -28,15 +31,19 @@ export interface Outcome {
 const MESSAGES_MAX = 200;
 
 export function beginning(group: readonly Member[], text: string, costs: readonly Kind[]): Outcome {
-  const applied = EMPTY_DATABASE;
-  return { group, applied, delayed: undefined, text, costs, events: [], violation: undefined };
+  const nothing = { applied: EMPTY_DATABASE, delayed: undefined, copies: NO_COPIES };
+  return { group, ...nothing, text, costs, events: [], violation: undefined };
 }
 
 /**
  * Gives the input to the first of the group. The first outcome is that of the whole exchange. The
  * others end early: a member crashes in a write, a message is delayed, or the rest are lost.
  */
-export async function exchange(start: Outcome, first: Input, budget: Budget): Promise<Outcome[]> {
+export async function exchange(
+  start: Outcome,
+  first: Input,
+  { budget, copied }: Pick<ConsensusStory, "budget" | "copied">,
+): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
   const inputs = [first];
   let now = start;
@@ -58,6 +65,8 @@ export async function exchange(start: Outcome, first: Input, budget: Budget): Pr
     now = after(now, reaction);
     if (now.violation !== undefined) break;
     inputs.push(...reaction.sent.filter(passes));
+    const copies = copiesOf(reaction.sent.filter(({ message }) => copied?.includes(message.type)));
+    if (copies !== NO_COPIES) now = { ...now, copies: now.copies | copies };
     if (canPay(budget, ["delays"])) {
       for (const delayed of reaction.sent)
         outcomes.push({ ...withFault(now, "delays", `${describe(delayed)} is delayed`), delayed });

@@ -27,6 +27,7 @@ import { reopen, type Wal, type WalCall, write } from "./wal.ts";
 
 export interface Settings {
   readonly id: bigint;
+  readonly preVote: boolean;
   /** If set, each synced write waits for the input `write`. Otherwise it ends at once. */
   readonly hasSlowDisk: boolean;
   /** If set, each committed entry waits for the input `apply`. */
@@ -70,7 +71,7 @@ interface Write {
 
 /** What `newNode` reads of a server's configuration. No clock ticks here. */
 const BOOT = {
-  config: { electionMs: 1000, tickMs: 100, preVote: true },
+  config: { electionMs: 1000, tickMs: 100 },
   logger: { named: () => ({ isOn: () => false }) },
 };
 const BEAT = message({ type: MESSAGE_TYPE.beat, from: LOCAL_APPEND, to: 0n });
@@ -96,7 +97,8 @@ export class Machine {
     this.stored = stored;
     this.storage = new ArrayStorage(wal, stored);
     const log = { storage: this.storage, snapshotIndex: wal.snapshot.index };
-    const args = [settings.id, log, BOOT, { random: () => 0 }];
+    const config = { ...BOOT.config, preVote: settings.preVote };
+    const args = [settings.id, log, { ...BOOT, config }, { random: () => 0 }];
     this.node = newNode(...(args as Parameters<typeof newNode>));
     this.node.applyUnstable(true);
   }

@@ -1,7 +1,8 @@
 /** A cluster that changes its members: its states, and which steps each of them has. */
 import assert from "node:assert/strict";
 import { type Budget, canPay, type Kind, type Model, type Step, subsetsOf } from "../search.ts";
-import { intern, numberOf } from "../values.ts";
+import { cached, intern, numberOf } from "../values.ts";
+import { type Copies, isEachChoiceIn, messagesIn, NO_COPIES } from "./copies.ts";
 import { type Database, EMPTY_DATABASE, isChange, laterOf } from "./database.ts";
 import { beginning, describe, exchange, type Outcome, restarts } from "./exchange.ts";
 import { TWO_HISTORIES, violationIn } from "./invariants.ts";
@@ -17,6 +18,8 @@ interface Cluster {
   readonly applied: Database;
   /** One message at a time can be delayed. */
   readonly delayed: Delivery | undefined;
+  /** All that was sent since the story began, of the types that it copies. */
+  readonly copies: Copies;
 }
 
 /** Something that can happen to a member in one of its states. */
@@ -36,18 +39,27 @@ const positionOf = (id: bigint): number => Number(id) - 1;
 
 export async function consensusModel(story: ConsensusStory): Promise<Model<Cluster>> {
   const known = new Map<string, readonly Action[]>();
+  const arrivals = new Map<Member, Map<Delivery, Action>>();
+
+  function copiesArrivingAt(member: Member, copies: Copies): Action[] {
+    const actions = cached(arrivals, member, () => new Map<Delivery, Action>());
+    return messagesIn(copies)
+      .filter(({ message }) => message.to === member.id)
+      .map((one) => cached(actions, one, () => arrivalOfCopy(one)));
+  }
 
   async function stepsFrom(cluster: Cluster, left: Budget): Promise<Step<Cluster>[]> {
-    const { members, applied, delayed } = cluster;
+    const { members, applied, delayed, copies } = cluster;
     const steps: Step<Cluster>[] = [];
     for (const member of members) {
       const needed = canPay(story.budget, ["reads"]) ? applied.entries.length : 0;
       const key = `${member.number} ${needed}`;
       if (!known.has(key)) known.set(key, await actionsOf(member, story, needed));
       const late = delayed?.message.to === member.id ? [arrivalOf(delayed)] : [];
-      for (const action of known.get(key)!.concat(late)) {
+      const copied = canPay(left, ["lateCopies"]) ? copiesArrivingAt(member, copies) : [];
+      for (const action of known.get(key)!.concat(late, copied)) {
         if (!canPay(left, action.costs)) continue;
-        const before = action.input === delayed ? { ...cluster, delayed: undefined } : cluster;
+        const before = late.includes(action) ? { ...cluster, delayed: undefined } : cluster;
         for (const positions of action.reaches) {
           const others = positions.map((at) => members[at]!);
           const states = numbersOf(others);
@@ -62,11 +74,16 @@ export async function consensusModel(story: ConsensusStory): Promise<Model<Clust
     return steps;
   }
 
-  return { first: await prepare(story), keyOf, stepsFrom };
+  return { first: await prepare(story), keyOf, isCovered, stepsFrom };
 }
 
 function keyOf({ members, applied, delayed }: Cluster): string {
   return [numbersOf(members), numberOf(applied), delayed && numberOf(delayed)].join();
+}
+
+function isCovered({ copies }: Cluster, others: readonly Cluster[], left: Budget): boolean {
+  const theirs = others.map((other) => other.copies);
+  return isEachChoiceIn(theirs, copies, left.lateCopies ?? 0);
 }
 
 const numbersOf = (members: readonly Member[]): string => members.map((one) => one.number).join();
@@ -86,10 +103,11 @@ async function actionsOf(member: Member, story: ConsensusStory, needed: number):
   if (machine.committed.length > 0) may("applies an entry", { kind: "apply" });
   // A member that has applied its removal answers for a moment longer, and never starts again.
   if (roster.removedIds.includes(id)) return actions;
-  may("crashes", { kind: "crash" }, NOBODY, "crashes");
+  const isUnstable = (story.unstable ?? id) === id;
+  if (isUnstable) may("crashes", { kind: "crash" }, NOBODY, "crashes");
   may("reads", { kind: "read", needed }, subsetsOf(others), "reads");
   if (!leads) {
-    may("campaigns", { kind: "campaign" }, subsetsOf(others), "elections");
+    if (isUnstable) may("campaigns", { kind: "campaign" }, subsetsOf(others), "elections");
     return actions;
   }
   may("sends a heartbeat", { kind: "heartbeat" }, anyOne);
@@ -115,20 +133,26 @@ function arrivalOf(input: Delivery): Action {
   return { text: `${describe(input)} arrives`, input, reaches, costs: [], outcomes: new Map() };
 }
 
+function arrivalOfCopy(input: Delivery): Action {
+  const arrival = arrivalOf(input);
+  return { ...arrival, text: `a late copy of ${arrival.text}`, costs: ["lateCopies"] };
+}
+
 async function outcomesOf(
   { input, text, costs }: Action,
   member: Member,
   others: readonly Member[],
-  { budget }: ConsensusStory,
+  story: ConsensusStory,
 ): Promise<Outcome[]> {
   const reach = others.length > 0 ? `, in touch with ${others.map(({ id }) => `n${id}`)}` : "";
   let start = beginning([member, ...others], text + reach, costs);
   if (input.kind === "crash") return restarts(start, member, member.machine.disks());
   if (input.kind === "receive" && input.message.term > 0 && input.message.term < member.term)
     start = { ...start, events: ["late message of an earlier term"] };
-  const outcomes = await exchange(start, input, budget);
-  if (input.kind !== "campaign") return outcomes;
-  // A campaign that fails in the pre-vote changes no term, vote or log, and is left out.
+  const outcomes = await exchange(start, input, story);
+  if (input.kind !== "campaign" || story.copied !== undefined) return outcomes;
+  // A campaign that fails in the pre-vote changes no term, vote or log, and is left out, unless
+  // a late copy may still let it pass.
   return outcomes.filter((one) => one.violation !== undefined || one.group[0]!.term > member.term);
 }
 
@@ -144,7 +168,8 @@ function stepOf(before: Cluster, outcome: Outcome, story: ConsensusStory): Step<
     const changes = applied.entries.filter(isChange).length - story.voters - story.learners;
     if (changes === story.changes.length) events = [...events, "last change"];
   }
-  const state = { members, applied, delayed: outcome.delayed ?? before.delayed };
+  const delayed = outcome.delayed ?? before.delayed;
+  const state = { members, applied, delayed, copies: before.copies | outcome.copies };
   const violation = outcome.violation ?? violationIn(members, applied);
   return { state, text, costs, events, violation };
 }
@@ -157,15 +182,21 @@ function idsOf({ voters, learners, changes }: ConsensusStory): bigint[] {
 /** Founds the cluster, elects n1 and adds the learners, all without a fault. */
 async function prepare(story: ConsensusStory): Promise<Cluster> {
   const ids = idsOf(story);
+  const { preVote = true } = story;
   const disk = { wal: emptyWal(), stored: EMPTY_DATABASE };
   const members = ids.map((id) =>
-    Member.of(new Machine({ id, hasSlowDisk: false, hasSlowApplier: false }, disk)),
+    Member.of(new Machine({ id, preVote, hasSlowDisk: false, hasSlowApplier: false }, disk)),
   );
-  let cluster: Cluster = { members, applied: EMPTY_DATABASE, delayed: undefined };
+  let cluster: Cluster = {
+    members,
+    applied: EMPTY_DATABASE,
+    delayed: undefined,
+    copies: NO_COPIES,
+  };
   const give = async (id: bigint, input: Input): Promise<void> => {
     const at = positionOf(id);
     const group = [cluster.members[at]!, ...cluster.members.toSpliced(at, 1)];
-    const outcomes = await exchange(beginning(group, "", []), input, {});
+    const outcomes = await exchange(beginning(group, "", []), input, { budget: {} });
     const { state, violation } = stepOf(cluster, outcomes[0]!, story);
     assert.equal(violation, undefined);
     cluster = state;
@@ -181,7 +212,7 @@ async function prepare(story: ConsensusStory): Promise<Cluster> {
   await give(1n, { kind: "heartbeat" });
   for (const id of ids) {
     const slow = { hasSlowDisk: id === story.slowDisk, hasSlowApplier: id === story.slowApplier };
-    await give(id, { kind: "begin", settings: intern({ id, ...slow }) });
+    await give(id, { kind: "begin", settings: intern({ id, preVote, ...slow }) });
   }
   return cluster;
 }

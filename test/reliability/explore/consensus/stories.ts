@@ -1,4 +1,5 @@
 import type { Change } from "../../../../src/state/cluster/index.ts";
+import { MESSAGE_TYPE } from "../../../../src/wire/proto/index.ts";
 import type { Story } from "../search.ts";
 
 export type Event =
@@ -22,6 +23,12 @@ export interface ConsensusStory extends Story {
   readonly changes: readonly Change[];
   readonly slowDisk?: bigint;
   readonly slowApplier?: bigint;
+  /** If set, only this member campaigns and crashes. */
+  readonly unstable?: bigint;
+  /** The default is true, as in a server. */
+  readonly preVote?: boolean;
+  /** The types of the messages for `lateCopies`. */
+  readonly copied?: readonly number[];
   readonly shows: readonly Event[];
 }
 
@@ -33,10 +40,35 @@ export function add(id: bigint, role: "voter" | "learner"): Change {
 const promote = (id: bigint): Change => ({ kind: "promote", id });
 const remove = (id: bigint): Change => ({ kind: "remove", id });
 
+const VOTES = [
+  MESSAGE_TYPE.preVote,
+  MESSAGE_TYPE.preVoteResp,
+  MESSAGE_TYPE.vote,
+  MESSAGE_TYPE.voteResp,
+];
+
 const STEADY = { voters: 3, learners: 0, changes: [] };
 const GROW = { voters: 1, learners: 2, changes: [promote(2n), promote(3n)] };
 const SHRINK = { voters: 3, learners: 0, changes: [remove(3n), remove(2n)] };
 const REPLACE = { voters: 3, learners: 1, changes: [remove(3n), promote(4n)] };
+
+/** A candidate can lose entries and its term in a crash, and campaign for that term again. */
+const OLD_VOTES: Omit<ConsensusStory, "name"> = {
+  ...STEADY,
+  slowDisk: 3n,
+  unstable: 3n,
+  copied: VOTES,
+  budget: { puts: 1, elections: 2, crashes: 1, lateCopies: 2 },
+  shows: ["new leader", "replaced entry", "torn write", "late message of an earlier term"],
+};
+
+/** Two candidates can compete for one term, and a voter can crash between their requests. */
+const LATE_VOTES: Omit<ConsensusStory, "name"> = {
+  ...STEADY,
+  copied: VOTES,
+  budget: { puts: 1, elections: 2, crashes: 1, lateCopies: 2 },
+  shows: ["new leader", "replaced entry", "torn write", "late message of an earlier term"],
+};
 
 export const CONSENSUS_STORIES: readonly ConsensusStory[] = [
   {
@@ -156,5 +188,16 @@ export const CONSENSUS_STORIES: readonly ConsensusStory[] = [
     slowDisk: 1n,
     budget: { puts: 1, reads: 1, elections: 1, crashes: 1, snapshots: 1, delays: 1 },
     shows: ["new leader", "read on a replica", "torn write", "installed snapshot"],
+  },
+  { name: "old-votes", ...OLD_VOTES },
+  { name: "old-votes-no-pre-vote", ...OLD_VOTES, preVote: false },
+  { name: "late-votes", ...LATE_VOTES },
+  { name: "late-votes-no-pre-vote", ...LATE_VOTES, preVote: false },
+  {
+    name: "late-appends",
+    ...STEADY,
+    copied: [MESSAGE_TYPE.app, MESSAGE_TYPE.appResp],
+    budget: { puts: 1, elections: 1, crashes: 1, lateCopies: 2 },
+    shows: ["new leader", "replaced entry", "torn write", "late message of an earlier term"],
   },
 ];
