@@ -150,9 +150,10 @@ async function outcomesOf(
   if (input.kind === "receive" && input.message.term > 0 && input.message.term < member.term)
     start = { ...start, events: ["late message of an earlier term"] };
   const outcomes = await exchange(start, input, story);
-  if (input.kind !== "campaign" || story.copied !== undefined) return outcomes;
+  const mayPassLater = story.copied !== undefined || member.machine.writes.length > 0;
+  if (input.kind !== "campaign" || mayPassLater) return outcomes;
   // A campaign that fails in the pre-vote changes no term, vote or log, and is left out, unless
-  // a late copy may still let it pass.
+  // a late copy may still let it pass, or its requests wait for a write.
   return outcomes.filter((one) => one.violation !== undefined || one.group[0]!.term > member.term);
 }
 
