@@ -41,7 +41,6 @@ export class OpenLog {
   readonly storage = new MemoryStorage();
   readonly #log: Log;
   #wal!: WalFiles;
-  #written = Promise.resolve();
   #duringCall = ignore;
 
   private constructor(log: Log) {
@@ -88,14 +87,11 @@ export class OpenLog {
 
   /** Simulated time must stand still until this has resolved. */
   write(batch: LogBatch): Promise<void> {
-    this.storage.append(batch.entries);
-    if (batch.hardState !== undefined) this.storage.setHardState(batch.hardState);
-    return (this.#written = this.#written.then(() => this.#wal.append(batch)));
+    return this.#wal.append(batch);
   }
 
   /** Leaves the files as after a power cut during this write, or right after it. */
   async losePowerIn(batch: LogBatch, random: Prng): Promise<void> {
-    await this.#written;
     const files = this.#log.files!;
     let calls = random.below(CUT_CALLS);
     this.#duringCall = () => {

@@ -1,8 +1,10 @@
 /**
  * The loops and decisions of `--members-file` (`server/members-file`, `state/member-list`) over the
- * real raft, WAL and rules for changes of the members. `process.ts` has the ports of the loops,
- * `faults.ts` has the faults, and `judge.ts` the invariants. A seed is 40 simulated seconds of faults
- * under writes. Then the faults end, and the members have to become the list, under a plain voter.
+ * real raft, WAL and rules for changes of the members, with late writes and applies. The rest of a
+ * member is a model, which makes seeds cheap; `../listed` runs the same loops over whole members.
+ * `process.ts` has the ports of the loops, `faults.ts` has the faults, and `judge.ts` the
+ * invariants. A seed is 40 simulated seconds of faults under writes. Then the faults end, and the
+ * members have to become the list, under a plain voter.
  * One of the faults is a takeover, after which old members return: see `progress.ts`.
  * Last, a person may make one of the mistakes of `mistakes.ts`, or a change of `operations.ts`.
  * These are chosen like faults, but not mixed with them.

@@ -4,7 +4,7 @@ import { api, decodeMessage, type Failure, fail } from "../../../../src/wire/pro
 import type { Server } from "./server.ts";
 
 const REQUEST_MS = 7000;
-/** A result comes up to this much after raft has it, as when a member is still applying entries. */
+/** A result comes up to this much after raft has it. */
 const POLL_MS = 50;
 
 /** A server as the reconciler sees it. The judge checks each change that is proposed. */

@@ -17,6 +17,7 @@ import { newDb } from "../../../../src/state/cluster/testkit.ts";
 import { roleIn, type Routes } from "../../../../src/state/member-list/index.ts";
 import { MESSAGE_TYPE } from "../../../../src/wire/proto/index.ts";
 import { allSettled } from "../event-queue.ts";
+import { LateQueue } from "./late-queue.ts";
 import type { Log, OpenLog } from "./log.ts";
 import type { Pod } from "./pod.ts";
 
@@ -55,6 +56,7 @@ export class Server {
   /** The streams that this member reads, by the id of the peer. */
   readonly streams = new Map<bigint, Stream>();
   readonly #health: HealthMonitor;
+  readonly #queues: { readonly writes: LateQueue; readonly applies: LateQueue };
   readonly #readers = new Map<bigint, Server>();
   /** The URLs of senders that this member's list does not have yet. */
   readonly #strangers = new Map<bigint, string>();
@@ -77,10 +79,15 @@ export class Server {
       messageBytesMax: 400,
       committedBytesMax: Number.MAX_SAFE_INTEGER,
       inflightMessagesMax: 2,
+      asyncStorageWrites: true,
+      acknowledgesOnlySent: true,
       stepDownOnRemoval: true,
       checkQuorum: true,
       preVote: true,
     });
+    this.node.applyUnstable(true);
+    const { world } = pod.site;
+    this.#queues = { writes: new LateQueue(world), applies: new LateQueue(world) };
     this.#health = newHealthMonitor(this);
     if (log.replacedId !== undefined) this.members.remove(log.replacedId);
     this.members.expect(start?.members ?? []);
@@ -123,7 +130,7 @@ export class Server {
     this.#awaited.set(holds, notify);
   }
 
-  /** Applies the log, and then ticks until the member ends. */
+  /** Restores the stored state, and then ticks until the member ends. */
   run(): void {
     this.work();
     this.#tick();
@@ -138,7 +145,8 @@ export class Server {
     this.#health.ticked();
     if (!this.isPublished && this.leader !== 0n) this.write(`publish ${this.id} ${this.pod.name}`);
     this.work();
-    if (this.appliedIndex > (this.log.storedIndex ?? 0))
+    // The database file never gets ahead of the durable log.
+    if (this.#queues.writes.isEmpty && this.appliedIndex > (this.log.storedIndex ?? 0))
       [this.log.storedIndex, this.log.roster] = [this.appliedIndex, this.members.roster()];
     for (const [holds, notify] of this.#awaited) {
       if (!holds()) continue;
@@ -166,41 +174,64 @@ export class Server {
     this.work();
   }
 
-  /** Does what raft asks for. The disk takes no time. */
+  /** Does what raft asks for. As in `RaftLoop`, it waits neither for writes nor for applies. */
   work(): void {
     const { node } = this;
     while (node.hasReady && this.end === undefined) {
       const ready = node.ready();
-      if (!this.#store(ready)) return;
-      for (const m of ready.messages) this.#send(m);
-      for (const m of ready.messagesAfterAppend) this.#send(m);
-      for (const entry of ready.committed) this.#apply(entry);
+      for (const m of ready.messages) {
+        if (m.type === MESSAGE_TYPE.storageAppend) this.#storeLater(ready, m);
+        else if (m.type === MESSAGE_TYPE.storageApply) this.#applyLater(m);
+        else this.#send(m);
+      }
       for (const { index, context } of ready.readStates)
         if (bytesToText(context) === `${this.#reads}`) this.readIndex = index;
       this.leader = ready.softState?.lead ?? this.leader;
       if (ready.softState?.role === "leader") this.pod.site.judge.leads(this);
-      node.advance();
     }
   }
 
-  /** Returns false if the power fails instead, which is likelier in a change of the members. */
-  #store(ready: Ready): boolean {
+  #storeLater(ready: Ready, { responses }: Message): void {
+    const { storage } = this.wal;
+    storage.append(ready.entries);
+    if (ready.hardState !== undefined) storage.setHardState(ready.hardState);
+    this.#queues.writes.add(async () => {
+      if (this.end !== undefined) return;
+      if (ready.entries.length > 0 || ready.hardState !== undefined) await this.#store(ready);
+      if (this.end === undefined) this.#respond(responses);
+      await allSettled();
+    });
+  }
+
+  /** The power may fail in the write, which is likelier in a change of the members. */
+  #store(ready: Ready): Promise<void> {
     const { pod, wal } = this;
     const { world, crashesAtWrites } = pod.site;
-    if (ready.entries.length === 0 && ready.hardState === undefined) return true;
     const hasChange = ready.entries.some(({ type }) => type !== ENTRY_TYPE.normal);
-    if (!crashesAtWrites || !ready.mustSync || !world.random.oneIn(hasChange ? 8 : 100)) {
-      const writing = wal.write(ready);
-      world.after(0, () => writing.then(allSettled));
-      return true;
-    }
-    this.end = "silent";
-    world.after(0, () => {
-      pod.kill("silent");
-      pod.startIn(world.between(1, 3000));
-      return wal.losePowerIn(ready, world.random).then(allSettled);
+    if (!crashesAtWrites || !ready.mustSync || !world.random.oneIn(hasChange ? 8 : 100))
+      return wal.write(ready);
+    pod.kill("silent");
+    pod.startIn(world.between(1, 3000));
+    return wal.losePowerIn(ready, world.random);
+  }
+
+  /** The entries that a database file would have are in effect from the start. */
+  #applyLater({ entries, responses }: Message): void {
+    const { storedIndex = 0 } = this.log;
+    for (const entry of entries) if (entry.index <= storedIndex) this.#apply(entry);
+    this.#queues.applies.add(() => {
+      if (this.end !== undefined) return;
+      for (const entry of entries) if (entry.index > storedIndex) this.#apply(entry);
+      this.#respond(responses);
     });
-    return false;
+  }
+
+  #respond(responses: readonly Message[]): void {
+    for (const m of responses) {
+      if (m.to === this.id) this.node.step(m);
+      else this.#send(m);
+    }
+    this.work();
   }
 
   #apply(entry: Entry): void {
@@ -293,7 +324,7 @@ export class Server {
   }
 }
 
-/** Disks take no time here, so a leader hands over only because of its role. */
+/** No disk stalls here, so a leader hands over only because of its role. */
 function newHealthMonitor(server: Server): HealthMonitor {
   const { id: memberId, node, members, pod } = server;
   const { world, judge } = pod.site;
