@@ -3,6 +3,8 @@ import type { ClusterMember, MemberRole } from "../../../../src/state/cluster/in
 import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/bootstrap.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
 import { Claims } from "../claims/claims.ts";
+import { ListedMachine } from "../listed/machine.ts";
+import { isListed } from "../listed/plan.ts";
 import { Health } from "../progress/health.ts";
 import { configOf } from "../settings/config.ts";
 import { Agreement } from "./agreement.ts";
@@ -47,12 +49,13 @@ export class Cluster {
     this.agreement = new Agreement({ ...checks, founders: plan.machines });
     const fastest = plan.faults.some(({ kind }) => kind === "drift") ? FASTEST : 1;
     this.claims = new Claims({ ...checks, agreement: this.agreement, fastest });
+    const Kind = isListed(plan) ? ListedMachine : Machine;
     for (let number = 1; number <= plan.machines + plan.spares; number++) {
       const isSpare = number > plan.machines;
-      this.machines.push(new Machine(`m${number}`, this, random.next(), isSpare));
+      this.machines.push(new Kind(`m${number}`, this, random.next(), isSpare));
     }
     if (plan.hasRoles) {
-      this.replica = new Machine(`m${this.machines.length + 1}`, this, random.next(), true);
+      this.replica = new Kind(`m${this.machines.length + 1}`, this, random.next(), true);
       this.machines.push(this.replica);
       if (plan.machines > 1) this.follower = this.machines[random.below(plan.machines)];
     }
@@ -118,7 +121,7 @@ export class Cluster {
           life.onSent(message);
           if (life.member) this.agreement.quorums.sent(life.name, life.member, message);
         },
-        removed: () => void life.stop("removed"),
+        removed: () => life.noteRemoval(),
       },
       inbox,
     );

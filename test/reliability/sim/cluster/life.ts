@@ -31,6 +31,22 @@ const DAMAGED_MS = 1000;
 /** How a process ended. */
 export type End = "stopped" | "removed" | "disk failed" | "damaged" | "killed" | "power lost";
 
+/** The loops of a members file, which outlive the member that they have started. */
+export interface Listing {
+  readonly options: Pick<
+    KvServerOptions,
+    "admit" | "bootstrap" | "isListed" | "listedRole" | "peerFeatures"
+  >;
+  /** Awaited when the log exists, before the member starts. */
+  opened(life: Life): Promise<void>;
+  serves(): void;
+  removed(): void;
+  damaged(damage: Damage): void;
+  /** Returns whether this error of a start is one that the loops deal with. */
+  refused(error: unknown): boolean;
+  ended(end: End): void;
+}
+
 export interface LifeOptions {
   readonly name: string;
   readonly clock: MachineClock;
@@ -43,6 +59,7 @@ export interface LifeOptions {
   /** Set for a member that joins a running cluster. */
   readonly bootstrap: Bootstrap | undefined;
   readonly listedRole: KvServerOptions["listedRole"];
+  readonly listing: Listing | undefined;
   readonly seed: number;
   readonly wallMs: () => number;
   readonly bornAt: number;
@@ -61,7 +78,7 @@ export interface LifeOptions {
   readonly broken: (error: unknown) => void;
 }
 
-/** One life of a member: a simulated process from its start to its end. */
+/** One life of a member, from its start to its end. Without a `Listing`, that is a whole process. */
 export class Life implements Host, Peer {
   readonly name: string;
   readonly time: LifeTime;
@@ -141,6 +158,14 @@ export class Life implements Host, Peer {
     this.#options.say(`ends: ${end}`);
     if (this.isHalted && this.#damage === undefined) this.#options.damaged(undefined);
     this.#options.ended(end);
+    this.#options.listing?.ended(end);
+  }
+
+  /** Call when the member's log, or a peer, says that the member was removed. */
+  noteRemoval(): void {
+    const { listing } = this.#options;
+    if (listing === undefined) void this.stop("removed");
+    else listing.removed();
   }
 
   /** Stops the server as the process does after a signal. */
@@ -162,7 +187,10 @@ export class Life implements Host, Peer {
     this.#damage = damage;
     this.#options.say(`is damaged, in its ${damage.part}: ${damage.reason}`);
     this.#options.damaged(damage);
-    this.time.after(DAMAGED_MS, () => this.end("damaged"));
+    const { listing } = this.#options;
+    if (listing === undefined) return this.time.after(DAMAGED_MS, () => this.end("damaged"));
+    this.end("damaged");
+    listing.damaged(damage);
   }
 
   /** A server tells damage from other errors, and gives the others to `#died`. */
@@ -175,12 +203,13 @@ export class Life implements Host, Peer {
     if (!this.isAlive) return;
     if (error instanceof DamagedError) this.#damaged(error.damage);
     else if (isOfDisk(error)) this.end("disk failed");
+    else if (this.#options.listing?.refused(error)) this.end("stopped");
     else if (error instanceof BootError && /was removed/.test(error.message)) this.end("removed");
     else this.#options.broken(error);
   }
 
   async #live(): Promise<void> {
-    const { seed, say } = this.#options;
+    const { seed, say, listing } = this.#options;
     const random = new Prng(seed);
     const server = await KvServer.open(DIR, this.#serverOptions(), {
       io: this.disk,
@@ -194,11 +223,13 @@ export class Life implements Host, Peer {
     });
     this.#server = server;
     this.#options.begun(server.member);
+    if (listing !== undefined) await listing.opened(this);
     await server.checkStore();
     await server.start();
     if (this.isHalted) return;
     this.#isServing = true;
     say("serves");
+    listing?.serves();
   }
 
   #serverOptions(): KvServerOptions {
@@ -217,7 +248,8 @@ export class Life implements Host, Peer {
       onRevision: revised,
       onRestored: restored,
       ...(bootstrap && { bootstrap: async () => bootstrap }),
-      onRemoved: () => void this.stop("removed"),
+      ...this.#options.listing?.options,
+      onRemoved: () => this.noteRemoval(),
       flush: () => {},
       connect: (inbox) => {
         this.#inbox = inbox;
@@ -237,7 +269,7 @@ export class Life implements Host, Peer {
 }
 
 /** Writes the log of a member into the trace. */
-class TraceLogger extends Logger {
+export class TraceLogger extends Logger {
   readonly #say: (text: string) => void;
 
   constructor(say: (text: string) => void) {

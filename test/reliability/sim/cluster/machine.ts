@@ -9,7 +9,7 @@ import { prolongEntries } from "../long-entries.ts";
 import { boundUpkeep } from "../progress/waits.ts";
 import { configOf } from "../settings/config.ts";
 import type { Cluster } from "./cluster.ts";
-import { type End, Life } from "./life.ts";
+import { type End, Life, type Listing } from "./life.ts";
 import { MachineClock } from "./machine-time.ts";
 
 /** Time until a process that ended by itself is started again. */
@@ -75,7 +75,10 @@ export class Machine {
   }
 
   boot(): void {
-    if (this.life !== undefined || this.isDown || this.memberId === undefined) return;
+    if (this.life === undefined && !this.isDown && this.memberId !== undefined) this.startMember();
+  }
+
+  startMember(listing?: Listing): void {
     const cluster = this.#cluster;
     const say = (what: string) => cluster.say(this.name, what);
     say("boots");
@@ -94,6 +97,7 @@ export class Machine {
       hasSlowReads: cluster.plan.hasSlowReads === true,
       bootstrap: this.#bootstrap,
       listedRole: (member) => cluster.listedRole(member),
+      listing,
       seed: this.#random.next(),
       wallMs: () => this.#wallMs(),
       bornAt: cluster.clock.now,
@@ -117,10 +121,18 @@ export class Machine {
     this.boot();
   }
 
-  /** Starts a new member of the running cluster, on an empty disk. */
-  join(bootstrap: Bootstrap): void {
+  protected get disk(): Disk {
+    return this.#disk;
+  }
+
+  protected emptyDisk(): void {
     this.#disk = newDisk();
     this.#isOutvoted = false;
+  }
+
+  /** Starts a new member of the running cluster, on an empty disk. */
+  join(bootstrap: Bootstrap): void {
+    this.emptyDisk();
     this.#bootstrap = bootstrap;
     this.memberId = bootstrap.ids.memberId;
     this.boot();

@@ -10,6 +10,7 @@
  *   npm run suite -- sim --damage                 only seeds in which members are damaged
  *   npm run suite -- sim --progress --damage      only seeds with both
  *   npm run suite -- sim --churn                  only seeds in which the members keep changing
+ *   npm run suite -- sim --listed                 only seeds in which members follow a members file
  *   npm run suite -- sim --copies                 members go back to earlier copies of their disks
  *   npm run suite -- sim --planted [NAME ...]     finds each of the bugs in plants.ts
  */
@@ -21,6 +22,7 @@ import { drawCopiesPlan } from "../copies/plan.ts";
 import { runCopies } from "../copies/run.ts";
 import { drawDamagePlan, isDamage } from "../damage/plan.ts";
 import { drawFeatures, type Feature, withFeatures } from "../features/plan.ts";
+import { drawListedPlan, isListed } from "../listed/plan.ts";
 import { findPlants } from "../planted/planted.ts";
 import { drawProgressPlan, drawTimedDamagePlan } from "../progress/plan.ts";
 import { spread } from "./processes.ts";
@@ -49,6 +51,8 @@ const { values, positionals } = parseArgs({
     damage: { type: "boolean", default: false },
     /** Changes the members all the time. Without `--kinds`, each tenth seed does anyway. */
     churn: { type: "boolean", default: false },
+    /** Gives the members a members file. Without `--kinds`, each tenth seed does anyway. */
+    listed: { type: "boolean", default: false },
     /** Puts disks back with each seed, and causes no other faults. */
     copies: { type: "boolean", default: false },
     /** Names of `features/plan.ts`. Without them and without `--kinds`, each seed draws its own. */
@@ -64,6 +68,7 @@ const OF_PLAN = [
   "progress",
   "damage",
   "churn",
+  "listed",
   "copies",
   "features",
   "kinds",
@@ -81,14 +86,18 @@ function planOf(seed: number): Plan {
   const plan = { ...drawn, machines: Number(values.machines ?? drawn.machines) };
   const given = values.features?.split(",").filter(Boolean) as Feature[] | undefined;
   if (given === undefined && kinds !== undefined) return plan;
-  return withFeatures(plan, given ?? drawFeatures(seed));
+  // The checks of copies expect a damaged member to stay down, and a members file replaces it.
+  const fits = (feature: Feature): boolean => feature !== "copies" || !isListed(plan);
+  return withFeatures(plan, (given ?? drawFeatures(seed)).filter(fits));
 }
 
 function drawerOf(seed: number, kinds: readonly string[] | undefined): typeof drawDamagePlan {
+  if (values.listed) return drawListedPlan;
   if (values.churn) return drawChurnPlan;
   if (values.progress) return values.damage ? drawTimedDamagePlan : drawProgressPlan;
   if (values.damage || kinds?.some(isDamage)) return drawDamagePlan;
   if (kinds !== undefined) return drawPlan;
+  if (seed % 10 === 9) return drawListedPlan;
   if (seed % 10 === 7) return drawChurnPlan;
   if (seed % 15 === 10) return drawTimedDamagePlan;
   return seed % 5 === 0 ? drawProgressPlan : seed % 5 === 3 ? drawDamagePlan : drawPlan;
@@ -101,10 +110,12 @@ async function tell(plan: Plan): Promise<boolean> {
   const { user, system } = process.cpuUsage(begun);
   const { violations, operations, answered, revision, entries, digest, trace } = outcome;
   const replaced = trace.filter((line) => line.includes("op has replaced")).length;
+  const changes = trace.filter((line) => line.includes("changed the members by")).length;
   console.log(
     `seed ${plan.seed}: ${plan.machines} machines, ${plan.faults.length} faults, ` +
       (plan.features?.length ? `with ${plan.features}, ` : "") +
       (plan.hasRoles ? `${outcome.answeredByReplica} answers of a replica, ` : "") +
+      (isListed(plan) ? `${changes} changes by the members file, ` : "") +
       (replaced > 0 ? `${replaced} damaged members replaced, ` : "") +
       `${answered} of ${operations} requests answered, ${entries} entries, revision ${revision}, ` +
       `trace ${digest.slice(0, 16)} of ${trace.length} lines, ` +

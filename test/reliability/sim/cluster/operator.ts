@@ -46,7 +46,7 @@ export class Operator {
   }
 
   /** An exception here is a bug of the simulation. */
-  #spawn(work: Promise<void>): void {
+  protected spawn(work: Promise<void>): void {
     const done = work.catch((error: unknown) =>
       this.#cluster.violate(`the operator failed: ${(error as Error).stack}`),
     );
@@ -54,15 +54,23 @@ export class Operator {
     void done.then(() => this.#works.delete(done));
   }
 
+  /** Starts the cluster. */
+  found(): void {
+    const cluster = this.#cluster;
+    cluster.boot();
+    if (cluster.replica !== undefined) this.keep(cluster.replica);
+    if (cluster.plan.hasChurn) this.churn();
+  }
+
   join(): void {
     const { machines, replica } = this.#cluster;
     const spare = machines.find((machine) => machine.isSpare && machine !== replica);
-    if (spare !== undefined) this.#spawn(this.#join(spare));
+    if (spare !== undefined) this.spawn(this.#join(spare));
   }
 
   /** Adds the replica, and adds it again whenever it was removed. */
   keep(replica: Machine): void {
-    this.#spawn(this.#keep(replica));
+    this.spawn(this.#keep(replica));
   }
 
   /** Replaces the machine's member by a new one on an empty disk. Calls `done` when that votes. */
@@ -70,31 +78,31 @@ export class Operator {
     this.#cluster.clock.after(this.#random.below(NOTICE_MS), () => {
       machine.retire();
       this.#replacing = this.#replacing.then(() => this.#replace(machine)).then(done);
-      this.#spawn(this.#replacing);
+      this.spawn(this.#replacing);
     });
   }
 
   /** Adds and removes a learner again and again. Some of these changes overlap. */
   churn(): void {
     if (this.#isOver) return;
-    this.#spawn(this.#toggleLearner());
+    this.spawn(this.#toggleLearner());
     this.#cluster.clock.after(this.#random.below(CHURN_MS), () => this.churn());
   }
 
   downgrade(): void {
-    this.#spawn(this.#downgrade());
+    this.spawn(this.#downgrade());
   }
 
   leave(machine: Machine): void {
-    this.#spawn(this.#leave(machine));
+    this.spawn(this.#leave(machine));
   }
 
   update(machine: Machine): void {
-    this.#spawn(this.#update(machine));
+    this.spawn(this.#update(machine));
   }
 
   move(to: Machine): void {
-    this.#spawn(this.#move(to));
+    this.spawn(this.#move(to));
   }
 
   /**

@@ -13,6 +13,8 @@ import { FullShare } from "../features/full-share.ts";
 import { Policy } from "../features/policy.ts";
 import { Schema } from "../features/schema.ts";
 import { pressMemory } from "../features/shares.ts";
+import { ListOperator } from "../listed/operator.ts";
+import { isListed } from "../listed/plan.ts";
 import { expectPromptWrites } from "../progress/waits.ts";
 import { Progress } from "../progress/progress.ts";
 import { Dialer } from "./dialer.ts";
@@ -119,10 +121,10 @@ class Run {
     const { clock } = cluster;
     const random = new Prng(this.#plan.seed ^ 0xc11e);
     if (this.#plan.hasDistance) spreadMachines(cluster);
-    cluster.boot();
-    const operator = new Operator(cluster, random.next());
-    if (cluster.replica !== undefined) operator.keep(cluster.replica);
-    if (this.#plan.hasChurn) operator.churn();
+    const operator = isListed(this.#plan)
+      ? new ListOperator(cluster, random.next(), this.#plan.wipes)
+      : new Operator(cluster, random.next());
+    operator.found();
     const damages = new Damages(cluster, operator, this.#plan.seed ^ 0xda3a);
     const faults = new Faults(cluster, load, operator, damages);
     this.#watchLeaders();
