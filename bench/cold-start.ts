@@ -3,7 +3,7 @@
  * figures/reboot.ts explains the options.
  *
  *   npm run bench -- cold-start [--mib N] [--value-bytes N] [--aged-by quord|etcd]
- *                               [--memory-mib N] [--rounds N]
+ *                               [--memory-mib N] [--read-ms N] [--rounds N]
  */
 import { parseArgs } from "node:util";
 import { type Kind, needPeer } from "../test/lib/binaries.ts";
@@ -18,7 +18,14 @@ const KINDS: readonly Kind[] = ["quord", "etcd"];
 const TEXT = { type: "string" } as const;
 
 const { values } = parseArgs({
-  options: { mib: TEXT, "value-bytes": TEXT, "aged-by": TEXT, "memory-mib": TEXT, rounds: TEXT },
+  options: {
+    mib: TEXT,
+    "value-bytes": TEXT,
+    "aged-by": TEXT,
+    "memory-mib": TEXT,
+    "read-ms": TEXT,
+    rounds: TEXT,
+  },
 });
 
 function refuse(why: string): never {
@@ -35,11 +42,13 @@ function count(name: keyof typeof values): number | undefined {
 const agedBy = KINDS.find((kind) => kind === values["aged-by"]);
 if (agedBy !== values["aged-by"]) refuse("--aged-by takes quord or etcd.");
 const rounds = count("rounds") ?? 3;
+const readMs = count("read-ms");
 const measure = reboot({
   ...USED_STORE,
   fileMib: count("mib") ?? USED_STORE.fileMib,
   valueBytes: count("value-bytes") ?? USED_STORE.valueBytes,
   memoryMib: count("memory-mib"),
+  readMs,
   agedBy,
 });
 needPeer("etcd");
@@ -59,7 +68,8 @@ const rows = figuresOf({ quord: all.quord, rival: all.etcd }).map(
     times(quord / rival!),
   ],
 );
-console.log(table(["cold start at 300 IOPS", "quord", "etcd", "ratio"], rows));
+const disk = readMs === undefined ? "300 IOPS" : `${readMs} ms for a read`;
+console.log(table([`cold start at ${disk}`, "quord", "etcd", "ratio"], rows));
 console.log(`\n${CORES}, medians of ${rounds} rounds`);
 // The servers of the slow disks run until their volumes are removed, which the exit does.
 process.exit(0);

@@ -4,6 +4,8 @@
 export interface Limits {
   readonly iops?: number;
   readonly flushMs?: number;
+  /** The latency of a read, during which the disk serves other requests. */
+  readonly readMs?: number;
 }
 
 /** As on a cloud volume, adjacent requests count as one operation up to this size. */

@@ -62,6 +62,11 @@ export class Volume {
     this.mount();
   }
 
+  /** Until the next mount, the device passes requests on without waiting for earlier ones. */
+  overlapRequests(): void {
+    must(`losetup --direct-io=on /dev/${this.#device}`);
+  }
+
   /** Writes what earlier work has left in the system's cache. */
   sync(): void {
     must(`sync -f ${this.path}`);

@@ -56,6 +56,8 @@ export interface Plan {
   readonly agedBy?: Kind | undefined;
   /** The limit of the starting member's cgroup, to which the system's cache counts. */
   readonly memoryMib?: number | undefined;
+  /** The disk has this latency for each read, in place of its limit of IOPS. */
+  readonly readMs?: number | undefined;
 }
 
 export const USED_STORE: Plan = {
@@ -84,10 +86,11 @@ export function reboot(plan: Plan): Measure {
   return async (kind, scale) => {
     const author = plan.agedBy ?? kind;
     aged[author] ??= await age(author, { ...plan, fileMib: plan.fileMib * scale });
-    disks[kind] ??= await copyToSlowDisk(aged[author]);
+    disks[kind] ??= await copyToSlowDisk(aged[author], plan);
     const round: Round = {};
     for (const load of plan.loads) {
       disks[kind].remount();
+      if (plan.readMs !== undefined) disks[kind].overlapRequests();
       if (load === "cold-database") readAllIn(join(disks[kind].path, "data/member/wal"));
       round[load] = await start(kind, disks[kind], plan);
     }
@@ -128,14 +131,14 @@ async function age(kind: Kind, { fileMib, valueBytes, compactions }: Plan): Prom
   return dir;
 }
 
-async function copyToSlowDisk(dir: string): Promise<Volume> {
+async function copyToSlowDisk(dir: string, { readMs }: Plan): Promise<Volume> {
   const volume = new Volume(2 * Number.parseInt(must(`du -sb ${dir}`), 10) + 1024 * MIB);
   const slow = new SlowDisks();
   await slow.add(volume);
   volume.mount();
   must(`cp -a ${dir} ${volume.path}/data`);
   volume.sync();
-  slow.limit({ iops: IOPS });
+  slow.limit(readMs === undefined ? { iops: IOPS } : { readMs });
   return volume;
 }
 
