@@ -22,6 +22,7 @@ export type LogView = Readonly<
     RaftLog,
     | "committed"
     | "firstIndex"
+    | "stableIndex"
     | "lastIndex"
     | "term"
     | "entry"
@@ -70,6 +71,10 @@ export class RaftLog {
   get firstIndex(): number {
     const { snapshot } = this.unstable;
     return snapshot === undefined ? this.storage.firstIndex : snapshot.meta.index + 1;
+  }
+
+  get stableIndex(): number {
+    return this.unstable.offset - 1;
   }
 
   get lastIndex(): number {
@@ -174,7 +179,7 @@ export class RaftLog {
 
   /** The highest index that may be applied now. */
   #appliableIndex(allowUnstable: boolean): number {
-    return allowUnstable ? this.committed : Math.min(this.committed, this.unstable.offset - 1);
+    return allowUnstable ? this.committed : Math.min(this.committed, this.stableIndex);
   }
 
   /**

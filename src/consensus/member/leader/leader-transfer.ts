@@ -188,12 +188,13 @@ export class LeaderTransfer {
   /**
    * The connected ones of these voters. Those without the role "follower" come first, if they have
    * the log up to `index`. Otherwise those with most of the log do. A follower knows no log but its
-   * own, so it takes the others to have just that much, and prefers itself.
+   * own, so it takes the others to have just that much, and prefers itself unless its disk lags.
    */
   #successors(voters: readonly bigint[], index = 0): bigint[] {
     const { node, roleOf, memberId } = this.#options;
     const { progress } = node.status();
-    const match = (id: bigint): number => progress.get(id)?.match ?? index;
+    const match = (id: bigint): number =>
+      id === memberId ? node.log.stableIndex : (progress.get(id)?.match ?? index);
     const rank = (id: bigint): number => Number(roleOf(id) === undefined && match(id) >= index);
     const own = voters.filter((id) => id === memberId);
     return [...own, ...connected(voters, this.#options)].sort(

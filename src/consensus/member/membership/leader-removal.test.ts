@@ -148,6 +148,20 @@ testWith({ size: 3 })("without a quorum, a removal times out as any request", as
   assert.ok(clock.now - begun < 7200);
 });
 
+for (const slow of ["its own", "the other follower's"]) {
+  testWith({ size: 3 })(
+    `a follower's hand-over does not wait for ${slow} disk`,
+    async (cluster) => {
+      const { leader, followers, clock, sleep } = cluster;
+      await sleep(CONNECTED_MS);
+      followers[slow === "its own" ? 0 : 1]!.diskMs = () => 800;
+      const begun = clock.now;
+      await followers[0]!.call(RPC.Cluster.MemberRemove, { ID: leader.id });
+      assert.ok(clock.now - begun < 200, `${clock.now - begun} ms`);
+    },
+  );
+}
+
 /** Members by number, with the leader as 0. */
 const SLOW_DISKS = [
   { size: 2, slow: [0] },
