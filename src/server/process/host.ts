@@ -11,7 +11,7 @@ import {
 } from "../../storage/disk/index.ts";
 import { SEGMENT_BYTES } from "../../storage/wal/index.ts";
 import type { CpuPort, TimePort } from "../../consensus/member/index.ts";
-import { cgroupLimitBytes, heldBytes } from "./memory.ts";
+import { cgroupReclaimBytes, heldBytes } from "./memory.ts";
 import { loopTime } from "./time.ts";
 
 /** Files, time and random numbers for a member. A simulation passes its own. */
@@ -51,7 +51,7 @@ export function poolThreads(env: NodeJS.ProcessEnv): number {
 export function machinePrefetch(): PrefetchOptions {
   return {
     // `process.availableMemory` would count the cgroup's cached pages as used.
-    roomBytes: () => Math.min(freemem(), cgroupLimitBytes() - heldBytes()),
+    roomBytes: () => Math.min(freemem(), cgroupReclaimBytes() - heldBytes()),
     threads: Math.ceil(poolThreads(process.env) / 3),
     // The global `performance` is a getter, which would cost as much as the clock does.
     now: performance.now.bind(performance),

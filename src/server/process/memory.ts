@@ -363,8 +363,17 @@ const LIMIT_BYTES_MAX = 2 ** 60;
  * way from its own group to the root, under either version of the interface; infinite without one.
  */
 export function cgroupLimitBytes(root = "/"): number {
+  return leastLimit(["memory.max", "memory.limit_in_bytes"], root);
+}
+
+/** The use above which the system drops this process's cached pages. `memory.high` counts, too. */
+export function cgroupReclaimBytes(root = "/"): number {
+  return Math.min(cgroupLimitBytes(root), leastLimit(["memory.high"], root));
+}
+
+function leastLimit(names: readonly string[], root: string): number {
   const limits = cgroupFolders("memory", root)
-    .flatMap((folder) => [`${folder}/memory.max`, `${folder}/memory.limit_in_bytes`])
+    .flatMap((folder) => names.map((name) => `${folder}/${name}`))
     // This runs each second, and the error for a missing file costs more than all the rest.
     .filter((file) => existsSync(file))
     .map((file) => Number.parseInt(polledKernelText(file), 10));
