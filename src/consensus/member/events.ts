@@ -54,7 +54,7 @@ export class Events implements LoopEvents, ApplierEvents {
 
   heartbeatAnswered(answer: Message): void {
     const { leaseTime, health } = this.#parts();
-    leaseTime.heartbeatAnswered(answer.from);
+    leaseTime.heartbeatAnswered(answer);
     health.heartbeatAnswered(answer);
   }
 

@@ -20,6 +20,7 @@ import { type ForwardedProposals, withTerm } from "./writes/forwarded-proposals.
 import type { Elections } from "./leader/elections.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import { withOrder } from "./leader/pre-vote-order.ts";
+import { withTime } from "./leases/lease-time.ts";
 import type { LogWriter } from "./writes/log-writer.ts";
 import type { ChangeWaiter, MemberChanges } from "./writes/member-changes.ts";
 import type { Outbox } from "./writes/outbox.ts";
@@ -326,8 +327,10 @@ export class RaftLoop {
    * former leader has a term already, and keeps it.
    */
   #annotated(m: Message): Message {
-    const { health, historyGuard, memberId, summaries } = this.#options;
-    if (m.type === MESSAGE_TYPE.heartbeat) return summaries.addTo(historyGuard.marked(m));
+    const { health, historyGuard, memberId, summaries, time } = this.#options;
+    if (m.type === MESSAGE_TYPE.heartbeat) {
+      return summaries.addTo(historyGuard.marked(withTime(m, time.now())));
+    }
     if (m.type === MESSAGE_TYPE.heartbeatResp) return summaries.addTo(health.reported(m));
     const isOwnProposal = m.type === MESSAGE_TYPE.prop && m.from === memberId && m.logTerm === 0;
     return isOwnProposal ? withTerm(m, this.#position().term) : historyGuard.marked(m);

@@ -172,7 +172,9 @@ function committedUpTo({ config, log }: Raft, sent: number): number {
 
 function handleHeartbeat(raft: Raft, m: Message): void {
   raft.log.commitTo(m.commit);
-  raft.send(message({ type: MESSAGE_TYPE.heartbeatResp, to: m.from, context: m.context }));
+  // Unlike etcd, the answer also returns `logTerm`, in which a leader may note the time.
+  const { from: to, context, logTerm } = m;
+  raft.send(message({ type: MESSAGE_TYPE.heartbeatResp, to, context, logTerm }));
 }
 
 function handleSnapshot(raft: Raft, to: bigint, snapshot: Snapshot): void {

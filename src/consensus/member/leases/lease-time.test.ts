@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fail } from "../../../wire/proto/index.ts";
+import { fail, MESSAGE_TYPE } from "../../../wire/proto/index.ts";
 import { LeaseClock } from "../../../state/lease/lease-clock.ts";
+import { message } from "../../raft/index.ts";
 import { LeaseTime, type LeaseTimeOptions } from "./lease-time.ts";
+
+const ANSWER = message({ type: MESSAGE_TYPE.heartbeatResp, term: 2 });
+const node = { status: () => ({ term: 2 }) };
 
 /** How much the clock of leases runs in 10 s at leader 1 of five voters and the learner 6. */
 function runMs(answering: readonly bigint[], diskMonitor: object = {}): number {
@@ -14,13 +18,14 @@ function runMs(answering: readonly bigint[], diskMonitor: object = {}): number {
     state: { lessor: { clock }, members: { list: () => members, get: () => ({}) } },
     // Raft also works over connections that the other members have opened.
     network: { activeSince: () => undefined },
+    node,
     diskMonitor,
     time: { now: () => now },
     tickMs: 100,
   } as unknown as LeaseTimeOptions);
   clock.allow(0, 0);
   for (; now < 10_000; now += 100) {
-    for (const id of answering) leaseTime.heartbeatAnswered(id);
+    for (const from of answering) leaseTime.heartbeatAnswered({ ...ANSWER, from });
     leaseTime.ticked();
   }
   return clock.at(now);
@@ -35,3 +40,26 @@ test("leases do not run out without a quorum, or while the leader waits for its 
   assert.equal(runMs([2n, 3n], { isApplyingStuck: true }), 0);
   assert.equal(runMs([2n, 3n], { refusal: fail("diskStalled") }), 0);
 });
+
+for (const [claim, fields, counts] of [
+  ["a prompt answer counts", { logTerm: 4900 }, true],
+  ["an answer without a time counts", {}, true],
+  ["a late answer does not count", { logTerm: 4250 }, false],
+  ["an answer of an earlier term does not count", { term: 1, logTerm: 4900 }, false],
+] as const) {
+  test(`${claim} toward a renewal without a quorum round`, () => {
+    const members = { list: () => [{ id: 1n }, { id: 2n }], get: () => ({}) };
+    const leaseTime = new LeaseTime({
+      memberId: 1n,
+      state: { lessor: { clock: new LeaseClock() }, members },
+      node,
+      diskMonitor: {},
+      time: { now: () => 5000 },
+      tickMs: 100,
+      electionMs: 1000,
+    } as unknown as LeaseTimeOptions);
+    leaseTime.heartbeatAnswered({ ...ANSWER, from: 2n, ...fields });
+    leaseTime.ticked();
+    assert.equal(leaseTime.hasHeardQuorum, counts);
+  });
+}

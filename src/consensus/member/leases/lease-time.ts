@@ -1,14 +1,19 @@
+import type { Message, RawNode } from "../../raft/index.ts";
 import type { DiskMonitor } from "../health/disk-monitor.ts";
 import { hasQuorumOf, otherVoters, type VoterOptions } from "../leader/voters.ts";
 import type { TimePort } from "../ports.ts";
 import { leaseAllowanceMs } from "../timeouts.ts";
 
 export interface LeaseTimeOptions extends VoterOptions {
+  readonly node: Pick<RawNode, "status">;
   readonly diskMonitor: Pick<DiskMonitor, "refusal" | "isApplyingStuck">;
   readonly time: Pick<TimePort, "now">;
   readonly tickMs: number;
   readonly electionMs: number;
 }
+
+/** Notes the time in `logTerm` of a heartbeat, which etcd ignores. The answer brings it back. */
+export const withTime = (m: Message, now: number): Message => ({ ...m, logTerm: Math.floor(now) });
 
 /**
  * Lets the `LeaseClock` run while this leader can take renewals. A renewal through another member
@@ -33,8 +38,9 @@ export class LeaseTime {
    * Whether a renewal that this leader takes now, without asking anybody, lasts its whole TTL even
    * if there is another leader already. That can be at once, if the others take this one for dead.
    *
-   * 1. A quorum has answered a heartbeat within half an election timeout. An answer is taken to
-   *    travel for less than the other half.
+   * 1. A quorum has answered a heartbeat within half an election timeout. A late answer counts as
+   *    if it had come a quarter of one after its heartbeat, which leaves a quarter for drift. Those
+   *    of etcd and of quord up to 1.2.0 have no time, and are taken not to be late.
    * 2. A later leader needs the vote of one of them, which that member gives after its answer.
    * 3. A new leader gives each lease its TTL and one election timeout, as etcd does too.
    */
@@ -43,11 +49,13 @@ export class LeaseTime {
     return time.now() - this.#heardAt < electionMs / 2;
   }
 
-  heartbeatAnswered(by: bigint): void {
-    const { state, time } = this.#options;
-    if (state.members.get(by) === undefined) return;
-    this.#answered.add(by);
-    this.#answeredAt.set(by, time.now());
+  heartbeatAnswered({ from, term, logTerm: sentAt }: Message): void {
+    const { state, node, time, electionMs } = this.#options;
+    // The time in an answer of another term may be that of an earlier process.
+    if (state.members.get(from) === undefined || term !== node.status().term) return;
+    this.#answered.add(from);
+    const dueAt = sentAt === 0 ? Infinity : sentAt + electionMs / 4;
+    this.#answeredAt.set(from, Math.min(time.now(), dueAt));
   }
 
   /** To be called with each tick of raft's clock, after the disk monitor. */

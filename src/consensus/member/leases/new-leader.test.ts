@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { clusterTest, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { deferred } from "../../../common/base/index.ts";
-import { MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
+import { MESSAGE_TYPE, type Message, RPC } from "../../../wire/proto/index.ts";
 
 const { LeaseGrant, LeaseTimeToLive } = RPC.Lease;
 const ID = 1n;
@@ -32,6 +32,26 @@ for (const ms of [1000, 1300, 1600]) {
     },
   );
 }
+
+clusterTest(
+  "a renewal holds although the leader's heartbeats were answered late",
+  async (cluster) => {
+    const { leader, followers, follower, clock, sleep } = cluster;
+    await leader.call(LeaseGrant, { ID, TTL: 5 });
+    const held: Message[] = [];
+    leader.drops = (m) => m.type === MESSAGE_TYPE.heartbeatResp && held.push(m) > 0;
+    await sleep(500);
+    leader.drops = (m) => !held.includes(m);
+    for (const one of followers) one.drops = ({ from }) => from === leader.id;
+    for (const { inbox } of followers) inbox.reportGone(leader.id);
+    for (const [i, m] of held.entries()) clock.after(300 * i, () => leader.inbox.receive(m));
+    let renewedAt = 0;
+    for (; hasLease(follower); await sleep(10)) {
+      if (leader.member.renewals.renewAtOnce(ID) !== undefined) renewedAt = clock.now;
+    }
+    assert.ok(clock.now >= renewedAt + 5000, `${clock.now - renewedAt} ms`);
+  },
+);
 
 clusterTest(
   "a lease is not reported as gone while a new leader could revive it",
