@@ -99,7 +99,7 @@ export class Faults {
       case "depose":
         return void this.#depose(fault);
       case "refuse":
-        return void refusePeers(this.#cluster, this.#load, ms);
+        return void refusePeers(this.#cluster, this.#load, fault);
       case "pauseOfAll":
         for (const { clock } of this.#cluster.machines) clock.freeze(ms, "goes");
         return;

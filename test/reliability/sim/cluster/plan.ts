@@ -25,7 +25,7 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   /** The leader is replaced without noticing, and a client then reads at `who`. */
   | { readonly kind: "depose"; readonly who: Who }
   /** The others take a live leader for dead, see `refusePeers`. */
-  | { readonly kind: "refuse" }
+  | { readonly kind: "refuse"; readonly isSlowFirst: boolean }
   | { readonly kind: "flap"; readonly who: Who }
   | { readonly kind: "storm"; readonly conditions: NetworkConditions }
   | { readonly kind: "clientsCut"; readonly who: Who }
@@ -292,7 +292,7 @@ export function drawFault(random: Prng, kind: Fault["kind"], machines: number, a
       return { ...base, kind, who, ms: 1200 };
     case "refuse":
       // The leader steps down within two election timeouts.
-      return { ...base, kind, ms: 1500 };
+      return { ...base, kind, ms: 1500, isSlowFirst: random.oneIn(2) };
     case "crashAt": {
       const of = PLACES[random.below(PLACES.length)]!;
       return { ...base, kind, who, of, isKill: random.oneIn(4) };
