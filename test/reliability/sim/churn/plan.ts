@@ -5,8 +5,14 @@ import { withRoles } from "../roles/plan.ts";
 /** The cluster serves by then. */
 const FIRST_MS = 1500;
 /** The time from one group of faults to the next, and from one crash of a lone voter to the next. */
-const GROUP_MS = 4000;
+const GROUP_MS = 3500;
 const CRASH_MS = 1500;
+
+/** The settings with which a member that was absent catches up from each source. */
+const CATCH_UP = {
+  log: { snapshotCatchUpEntries: 500 },
+  snapshot: { snapshotEntries: 5, snapshotCatchUpEntries: 1 },
+};
 
 const OTHERS = ["join", "join", "move", "kill", "power", "slowLog", "pause"] as const;
 
@@ -19,8 +25,8 @@ export function drawChurnPlan(seed: number, ms = PLAN_MS): Plan {
   const random = new Prng(seed ^ 0xc4a2);
   const machines = [1, 3, 3, 1, 3, 5][seed % 6]!;
   const drawn = drawPlan(seed, ms, OTHERS, machines);
-  // With even seeds, members catch up from the log, and not from a snapshot.
-  const settings = { ...drawn.settings, ...(seed % 2 === 0 && { snapshotCatchUpEntries: 500 }) };
+  const source = seed % 2 === 0 ? "log" : "snapshot";
+  const settings = { ...drawn.settings, ...CATCH_UP[source] };
   const plan = { ...drawn, settings, hasChurn: true };
   const faults: Fault[] = [];
   if (machines === 1) {
@@ -29,26 +35,29 @@ export function drawChurnPlan(seed: number, ms = PLAN_MS): Plan {
   }
   for (let at = FIRST_MS; at < ms; at += GROUP_MS) {
     const other = OTHERS[random.below(OTHERS.length)]!;
-    faults.push(
-      ...drawAbsence(random, random.below(machines), at),
-      drawFault(random, other, machines + plan.spares, at + random.below(GROUP_MS)),
-    );
+    faults.push(...drawAbsence(random, { who: random.below(machines), at, source }));
+    // A second fault often stops the changes that the absent member is to miss.
+    if (random.oneIn(2)) continue;
+    faults.push(drawFault(random, other, machines + plan.spares, at + random.below(GROUP_MS)));
   }
   // Nothing refuses the removal of the last voter, so at least two stay.
   for (let voters = machines; voters > 2; voters--) {
-    faults.push(drawFault(random, "leave", machines, ms / 2 + random.below(ms / 2)));
+    faults.push(drawFault(random, "leave", machines, ms - random.below(ms / 4)));
   }
   return { ...plan, faults: faults.toSorted((a, b) => a.at - b.at) };
 }
 
 /** A member misses some entries. When it catches up, it crashes or is still busy with older ones. */
-function drawAbsence(random: Prng, who: number, at: number): Fault[] {
-  const absence = { at: at + 600, ms: 400 + random.below(2000) };
+function drawAbsence(
+  random: Prng,
+  { who, at, source }: { who: number; at: number; source: keyof typeof CATCH_UP },
+): Fault[] {
+  const absence = { at: at + 800, ms: 1200 + random.below(1000) };
   const back = absence.at + absence.ms;
   return [
     { ...absence, kind: "isolate", who, ways: "both" },
-    random.oneIn(2)
-      ? { kind: "longEntries", who, at, ms: back - at + random.below(1000) }
+    source === "snapshot"
+      ? { kind: "longEntries", who, at, ms: back - at + 200 + random.below(300) }
       : { kind: "powerAtAck", who, at: back, ms: 100 },
   ];
 }
