@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { CHURN_PLANTS } from "./churn-plants.ts";
+import { FOUND_IN_CI } from "./changelog.ts";
 import { CLAIM_PLANTS } from "./claim-plants.ts";
 import { COPIES_PLANTS } from "./copies-plants.ts";
 import { FEATURE_PLANTS } from "./feature-plants.ts";
@@ -16,16 +16,19 @@ const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
 /** The exit code of each test file without any bug. Many bugs share a file. */
 const unplanted = new Map<string, Promise<number>>();
 
-/** Looks for the named bugs, or for all. Resolves to whether all were found. */
+/**
+ * Looks for the named bugs, or for all. The name "changelog" stands for those of `FOUND_IN_CI`,
+ * which get only what CI runs. Resolves to whether all were found.
+ */
 export async function findPlants(names: readonly string[], jobs: number): Promise<boolean> {
-  const named = PLANTS.filter(({ name }) => names.includes(name));
+  const wanted = names.flatMap((name) => (name === "changelog" ? Object.keys(FOUND_IN_CI) : name));
+  const named = PLANTS.filter(({ name }) => wanted.includes(name));
   const plants = named.length > 0 ? named : PLANTS;
   const queue = [...plants];
   let found = 0;
   const work = async () => {
     for (let plant = queue.shift(); plant !== undefined; plant = queue.shift()) {
-      const test = FOUND_BY_TEST[plant.name];
-      const told = test === undefined ? await bySimulation(plant) : await byTest(plant, test);
+      const told = await find(plant);
       if (told.isFound) found++;
       console.log(`${plant.name}: ${told.verdict}: ${plant.what}`);
       if (told.what !== "") console.log(`    ${told.what.slice(0, 300)}`);
@@ -43,12 +46,20 @@ interface Finding {
   readonly what: string;
 }
 
-async function bySimulation({ name }: Plant): Promise<Finding> {
+function find(plant: Plant): Promise<Finding> {
+  const check = FOUND_IN_CI[plant.name] ?? FOUND_BY_TEST[plant.name];
+  if (check === undefined) {
+    return bySimulation(plant, [...focusOf(plant.name), "--seeds", `${SEEDS_MAX}`]);
+  }
+  const [suite, ...args] = check.split(" ");
+  return suite === "sim" ? bySimulation(plant, args) : byTest(plant, check);
+}
+
+async function bySimulation({ name }: Plant, args: readonly string[]): Promise<Finding> {
   let what = "";
   let seeds = 0;
-  const args = focusOf(name);
   await simulate(
-    [...args, "--first", "--seeds", `${SEEDS_MAX}`],
+    [...args, "--first"],
     (line) => {
       if (line.startsWith("seed ")) seeds++;
       if (line.includes("VIOLATION") && what === "") what = line.trim();
@@ -64,7 +75,6 @@ async function bySimulation({ name }: Plant): Promise<Finding> {
 /** The arguments that choose the seeds' faults. */
 function focusOf(name: string): string[] {
   if ([...CLAIM_PLANTS, ...FEATURE_PLANTS].some((one) => one.name === name)) return [];
-  if (CHURN_PLANTS.some((one) => one.name === name)) return ["--churn", "--features", ""];
   if (COPIES_PLANTS.some((one) => one.name === name)) return ["--copies"];
   const timed = PROGRESS_FOCUS.get(name);
   return timed === undefined

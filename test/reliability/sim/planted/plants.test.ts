@@ -7,6 +7,7 @@ import { INTEGRATION_PLANTS } from "../../../compatibility/etcd-suites/integrati
 import { POWER_PLANTS } from "../../power/plants.ts";
 import { BACKUP_PLANTS } from "../backup/plants.ts";
 import { MEMBERS_FILE_PLANTS } from "../members-file/plants.ts";
+import { FOUND_IN_CI } from "./changelog.ts";
 import { FOCUS, PLANTS, FOUND_BY_TEST } from "./plants.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
@@ -32,7 +33,7 @@ test("each planted bug has one place in the sources, as these are today", () => 
 test("faults and tests are named for bugs that there are", () => {
   const names = new Set(PLANTS.map(({ name }) => name));
   assert.equal(names.size, PLANTS.length);
-  for (const name of [...Object.keys(FOCUS), ...Object.keys(FOUND_BY_TEST)])
+  for (const name of Object.keys({ ...FOCUS, ...FOUND_BY_TEST, ...FOUND_IN_CI }))
     assert.ok(names.has(name));
   for (const name of Object.keys(FOCUS)) assert.ok(!(name in FOUND_BY_TEST), `${name} has a test`);
   for (const file of Object.values(FOUND_BY_TEST)) assert.ok(existsSync(join(ROOT, file)), file);

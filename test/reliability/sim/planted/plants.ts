@@ -3,6 +3,7 @@
  * of them; `npm run suite -- sim --planted` shows that it does.
  */
 
+import { RELEASED_PLANTS } from "./released-plants.ts";
 import { CHURN_PLANTS } from "./churn-plants.ts";
 import { CLAIM_PLANTS } from "./claim-plants.ts";
 import { COPIES_PLANTS } from "./copies-plants.ts";
@@ -550,6 +551,7 @@ export const PLANTS: readonly Plant[] = [
   ...COPIES_PLANTS,
   ...FEATURE_PLANTS,
   ...FILE_PLANTS,
+  ...RELEASED_PLANTS,
 ];
 
 /** The faults that expose each bug in the simulation, and further options. The default is kills. */
@@ -557,7 +559,6 @@ export const FOCUS: Readonly<Record<string, string>> = {
   ...DAMAGE_FOCUS,
   ...READ_FOCUS,
   "vote-before-sync": "crashAt,isolate",
-  "campaign-before-sync": "crashAt,isolate",
   "ack-before-sync": "crashAt",
   "pages-before-log": "slowLog,power",
   "vote-forgotten": "kill,isolate",
@@ -612,7 +613,6 @@ export const FOUND_BY_TEST: Readonly<Record<string, string>> = {
   "old-term-counted": "src/consensus/raft/paper.test.ts",
   "commit-past-match": "src/consensus/raft/log.test.ts",
   "read-before-own-term": "src/consensus/raft/raw-node.test.ts",
-  "early-read-index-trusted": "src/consensus/member/replicas/serving.test.ts",
   "revision-goes-back": "src/storage/mvcc/store-facts.test.ts",
   "compaction-races-range": "src/storage/mvcc/store-large.test.ts",
   "lease-not-extended": "src/state/lease/lessor.test.ts",
@@ -623,7 +623,6 @@ export const FOUND_BY_TEST: Readonly<Record<string, string>> = {
   "snapshot-index-forgotten": "src/state/apply/replace.test.ts",
   "leases-behind-snapshot": "src/state/apply/replace.test.ts",
   "snapshot-not-synced": "test/reliability/sim/member/install.test.ts",
-  "snapshot-commits-ahead": "test/reliability/sim/member/install.test.ts",
   "database-before-record": "test/reliability/sim/member/install.test.ts",
   "installed-while-written": "src/consensus/member/storage/received-snapshots.test.ts",
 };

@@ -1,0 +1,163 @@
+/** The bugs of `changelog.ts` that no other list has. Each edit undoes the fix. */
+import { type Plant, plant } from "./plant.ts";
+
+export const RELEASED_PLANTS: readonly Plant[] = [
+  plant(
+    "late-answer-trusted",
+    "a deposed leader renews leases while late answers to its heartbeats arrive",
+    "consensus/member/leases/lease-time.ts",
+    "Math.min(time.now(), dueAt)",
+    "time.now()",
+  ),
+  plant(
+    "proposal-posted-twice",
+    "a forwarded write is posted again when its connection breaks",
+    "consensus/peer/pipeline.ts",
+    "isIdempotent: false",
+    "isIdempotent: true",
+  ),
+  plant(
+    "renewal-before-checkpoint",
+    "a checkpoint that is under way undoes a renewal",
+    "consensus/member/leases/lease-expiry.ts",
+    " || this.#proposed.has(lease)",
+    "",
+  ),
+  plant(
+    "checkpoint-not-cleared",
+    "a renewal succeeds although its checkpoint could not be cleared",
+    "consensus/member/leases/lease-renewals.ts",
+    "failure ?? this.#renewAfterLog(id)",
+    "lessor.renew(lease, time.now())",
+  ),
+  plant(
+    "renewal-by-unheard",
+    "a leader that the others take for dead goes on renewing leases",
+    "consensus/member/leases/lease-renewals.ts",
+    "leaseTime.hasHeardQuorum ?",
+    "true ?",
+  ),
+  {
+    name: "expired-reported-gone",
+    what: "LeaseTimeToLive reports a lease as gone that a new leader could revive",
+    edits: [
+      {
+        file: "consensus/member/leases/lease-renewals.ts",
+        find: "undefined) return GONE",
+        replace: "undefined || lessor.isExpired(lease, now)) return GONE",
+      },
+      {
+        file: "server/api/handlers/lease.ts",
+        find: "gone = lease === undefined",
+        replace: "gone = lease === undefined || lessor.isExpired(lease, now)",
+      },
+    ],
+  },
+  plant(
+    "distant-votes-split",
+    "two distant candidates both win their PreVote, and split the vote",
+    "consensus/member/leader/pre-vote-order.ts",
+    "this.#goesFirst(m)",
+    "false",
+  ),
+  plant(
+    "snapshot-of-later-term",
+    "a deposed leader sends a snapshot with entries of a later term",
+    "consensus/member/storage/sent-snapshots.ts",
+    " || term > message.term",
+    "",
+  ),
+  plant(
+    "removal-commit-unwritten",
+    "the last of two voters forgets in a crash that it has removed the other",
+    "storage/disk/wal-files.ts",
+    "this.#changeIndex <= commit",
+    "false",
+  ),
+  {
+    name: "silent-voter-trusted",
+    what: "the limit of learners is raised while a voter that may be etcd is away",
+    edits: [
+      {
+        file: "consensus/member/membership/learner-limit.ts",
+        find: "(raises || isDispensable)",
+        replace: "true",
+      },
+      {
+        file: "consensus/member/membership/learner-limit.ts",
+        find: "raises === false",
+        replace: "hasAnswered && !raises",
+      },
+    ],
+  },
+  plant(
+    "close-change-ignored",
+    "a busy leader ignores a change of the members that closely follows another",
+    "consensus/raft/raw-node.ts",
+    "log.applied < pendingConfIndex &&",
+    "false &&",
+  ),
+  plant(
+    "copied-id-kept",
+    "a copy of an empty member's volume keeps the id of the original",
+    "server/members-file/standby.ts",
+    "owner === observer.name",
+    "true",
+  ),
+  plant(
+    "forced-own-removal",
+    "--force-new-cluster carries out a pending removal of the member itself",
+    "server/data-dir/force-new-cluster.ts",
+    "removes(one, metadata.nodeId)",
+    "false",
+  ),
+  plant(
+    "foreign-removal-believed",
+    "a member takes the refusal of another's message for its own removal",
+    "consensus/peer/pipeline.ts",
+    "from !== this.#local.memberId",
+    "false",
+  ),
+  plant(
+    "refused-host-removed",
+    "a peer whose host name is refused takes itself for removed",
+    "consensus/peer/server.ts",
+    "? 421 :",
+    "? 403 :",
+  ),
+  plant(
+    "voter-deposes-winner",
+    "a member campaigns against the successor that it has just voted for",
+    "consensus/member/leader/elections.ts",
+    " && !hasJustVoted",
+    "",
+  ),
+  plant(
+    "leader-removes-itself",
+    "one lost message after the leader's removal leaves the last voter without a quorum",
+    "consensus/member/membership/membership.ts",
+    "await leaderTransfer.beforeRemoval(id)",
+    "false",
+  ),
+  plant(
+    "ticks-skipped-under-leader",
+    "a member that starts takes its leader for silent when another peer connects",
+    "consensus/member/leader/elections.ts",
+    "if (node.status().softState.lead !== NONE) return;",
+    "",
+  ),
+  plant(
+    "campaign-overtakes-vote",
+    "on a slow disk, a member campaigns while it stores its vote",
+    "consensus/member/leader/elections.ts",
+    " && !this.#isStoringVote",
+    "",
+  ),
+  plant(
+    "unfinished-snapshot-kept",
+    "later entries commit a snapshot whose installation a crash has ended",
+    "storage/disk/wal-reader.ts",
+    "unfinished === undefined ?",
+    "true ?",
+  ),
+];
