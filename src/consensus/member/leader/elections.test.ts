@@ -45,6 +45,19 @@ test("a member that has just voted skips one campaign, which could depose the wi
   assert.deepEqual(await campaignsInNewTerm(2n), [250, 450, 650, 850, 1050]);
 });
 
+test("a member does not campaign for as long as its vote waits for the disk", async () => {
+  const { leadership, elections, raft, silence } = newWorld(
+    { 2: 9 },
+    { memberId: 3n, isWritingLog: true },
+  );
+  leadership.change({ lead: 1n, role: "follower" });
+  elections.tickRaft();
+  elections.gone(1n);
+  Object.assign(raft, { term: raft.term + 1, vote: 2n });
+  await silence(0);
+  assert.deepEqual(raft.campaigns, []);
+});
+
 test("a member that has only learned of a newer term skips no campaign", async () => {
   assert.deepEqual(await campaignsInNewTerm(0n), [50, 250, 450, 650, 850, 1050]);
 });

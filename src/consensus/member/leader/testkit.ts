@@ -21,7 +21,6 @@ const FIXED_PARTS = {
   electionMs: ELECTION_MS,
   requestTimeoutMs: 7000,
   roleOf: () => undefined,
-  isWritingLog: () => false,
   isStopped: () => false,
   wake: () => {},
 };
@@ -32,7 +31,7 @@ const FIXED_PARTS = {
  */
 export function newWorld(
   matches: Record<string, number>,
-  { takesOver = true, memberId = 1n, preVote = true } = {},
+  { takesOver = true, memberId = 1n, preVote = true, isWritingLog = false } = {},
 ) {
   let now = 0;
   let leadership: Leadership | undefined;
@@ -65,6 +64,7 @@ export function newWorld(
     network: { activeSince: (id: bigint) => (matches[`${id}`] === undefined ? undefined : 0) },
     time,
     logger: { info: (line: string) => lines.push(line), warn: (line: string) => lines.push(line) },
+    isWritingLog: () => isWritingLog,
     ...FIXED_PARTS,
   };
   leadership = new Leadership(parts as unknown as LeadershipOptions);

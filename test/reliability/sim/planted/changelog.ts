@@ -38,7 +38,7 @@ export const FOUND_IN_CI: Readonly<Record<string, string>> = {
   // Fixed in 1.0.0.
   "history-unchecked": COPIES,
   "ticks-skipped-under-leader": "src/consensus/member/leader/elections.test.ts",
-  "campaign-overtakes-vote": "src/consensus/member/health/slow-disks.test.ts",
+  "campaign-overtakes-vote": "src/consensus/member/leader/elections.test.ts",
   // Fixed in 0.9.1.
   "unfinished-snapshot-kept": "src/storage/disk/wal-install.test.ts",
 };
