@@ -5,7 +5,7 @@ import { LeaseClock } from "../../../state/lease/lease-clock.ts";
 import { message } from "../../raft/index.ts";
 import { LeaseTime, type LeaseTimeOptions } from "./lease-time.ts";
 
-const ANSWER = message({ type: MESSAGE_TYPE.heartbeatResp, term: 2 });
+const ANSWER = message({ type: MESSAGE_TYPE.heartbeatResp, to: 1n, term: 2 });
 const node = { status: () => ({ term: 2 }) };
 
 /** How much the clock of leases runs in 10 s at leader 1 of five voters and the learner 6. */

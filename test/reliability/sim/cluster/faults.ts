@@ -80,6 +80,11 @@ export class Faults {
     // Only `Damages` knows whom a damage hits, and for how long.
     if (!isDamage(kind))
       this.#cluster.health.add({ fault, machine, from: fault.at, until: endOf(fault) });
+    this.#cause(fault);
+  }
+
+  #cause(fault: Fault): void {
+    const { ms } = fault;
     switch (fault.kind) {
       case "kill":
         return this.#find(fault.who).crash("killed", ms);

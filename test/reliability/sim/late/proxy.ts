@@ -88,7 +88,7 @@ export class PeerProxy {
   }
 
   hold(held: Held): void {
-    const isAnswer = ANSWERS.values().some((type) => type === held.type);
+    const isAnswer = [...ANSWERS.values()].some((type) => type === held.type);
     const drawn = MOMENTS[this.#random.below(MOMENTS.length)]!;
     if (drawn === "time" || (drawn === "request" && !isAnswer)) this.#release(held, WAITS_MS);
     else this.#held.set(held, drawn);

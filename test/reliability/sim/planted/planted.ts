@@ -21,8 +21,9 @@ const unplanted = new Map<string, Promise<number>>();
  * which get only what CI runs. Resolves to whether all were found.
  */
 export async function findPlants(names: readonly string[], jobs: number): Promise<boolean> {
-  const wanted = names.flatMap((name) => (name === "changelog" ? Object.keys(FOUND_IN_CI) : name));
-  const named = PLANTS.filter(({ name }) => wanted.includes(name));
+  const named = PLANTS.filter(
+    ({ name }) => names.includes(name) || (names.includes("changelog") && name in FOUND_IN_CI),
+  );
   const plants = named.length > 0 ? named : PLANTS;
   const queue = [...plants];
   let found = 0;
