@@ -102,7 +102,9 @@ export class LinearizableReads {
 
   #sendIndex({ from, entries }: Message, index: number): void {
     const { node, memberId, send } = this.#options;
-    const { term } = node.status();
+    const { term, softState } = node.status();
+    // The asker takes the term and the mark for a leader's. It will ask the next leader.
+    if (softState.role !== "leader") return;
     const type = MESSAGE_TYPE.readIndexResp;
     send(message({ type, to: from, from: memberId, term, index, entries }));
   }
