@@ -47,6 +47,8 @@ export class Model {
   #hasAuth = false;
   /** Changes of users and roles. The simulation makes none that fails, except as a repetition. */
   readonly #authChanges = new Set<string>();
+  /** The members that have raised the alarm NOSPACE. */
+  readonly #full = new Set<bigint>();
 
   /** Applies an entry of the log, and returns the answer for its client. */
   apply(entry: Entry): string {
@@ -60,6 +62,7 @@ export class Model {
     if (isOld && field >= REQUEST.put && field <= REQUEST.txn) return "old revision of users";
     switch (field) {
       case REQUEST.put:
+        if (this.#full.size > 0) return "noSpace";
         return this.#txn([{ kind: "put", put: decodePutRequest(body) }]);
       case REQUEST.deleteRange: {
         const before = this.pairs.size;
@@ -70,7 +73,10 @@ export class Model {
         return this.#compareAndRun(body);
       case REQUEST.compaction:
         return this.#compact(decodeMessage(api.CompactionRequest, body.rest()).revision);
+      case REQUEST.alarm:
+        return this.#alarm(decodeMessage(api.AlarmRequest, body.rest()));
       case REQUEST.leaseGrant:
+        if (this.#full.size > 0) return "noSpace";
         return this.#grant(decodeMessage(api.LeaseGrantRequest, body.rest()));
       case REQUEST.leaseRevoke:
         return this.#revoke(decodeMessage(api.LeaseRevokeRequest, body.rest()).ID);
@@ -81,6 +87,7 @@ export class Model {
 
   #compareAndRun(body: Reader): string {
     const { compare, success, failure } = toEnd(decodeTxnRequest(body));
+    if (this.#full.size > 0 && [...success, ...failure].some(mayPut)) return "noSpace";
     const succeeded = compare.every((one) => this.#holds(one));
     const answer = this.#txn(succeeded ? success : failure);
     return answer.startsWith("revision") ? `${answer}, ${succeeded}` : answer;
@@ -166,6 +173,13 @@ export class Model {
     return `revision ${this.revision}`;
   }
 
+  #alarm({ action, alarm, memberID }: api.AlarmRequest): string {
+    if (alarm !== api.ALARM_TYPE.NOSPACE) return "";
+    if (action === api.ALARM_ACTION.ACTIVATE) this.#full.add(memberID);
+    if (action === api.ALARM_ACTION.DEACTIVATE) this.#full.delete(memberID);
+    return "";
+  }
+
   #grant({ ID, TTL }: { ID: bigint; TTL: number }): string {
     if (this.leases.has(ID)) return "leaseExist";
     this.leases.set(ID, Math.max(TTL, TTL_SECONDS_MIN));
@@ -179,4 +193,9 @@ export class Model {
     for (const [key] of attached.toSorted(([a], [b]) => (a < b ? -1 : 1))) this.#delete(key, "");
     return this.#end();
   }
+}
+
+function mayPut(step: RequestOp): boolean {
+  if (step.kind !== "txn") return step.kind === "put";
+  return [...step.txn.success, ...step.txn.failure].some(mayPut);
 }

@@ -3,6 +3,9 @@ import type { TimePort } from "../../../../src/consensus/member/index.ts";
 import type { DiskTime } from "../disk-calls.ts";
 import type { Clock } from "./clock.ts";
 
+/** The sleep between two compactions by revision. No flag sets it, and no run lasts that long. */
+const BY_REVISION = { realMs: 300_000, simulatedMs: 2000 };
+
 /** The longest wait for the next turn of the event loop. */
 const TURN_MS_MAX = 8;
 /** A CPU limit stops a machine once in each period. */
@@ -143,7 +146,8 @@ export class LifeTime implements TimePort, DiskTime {
   }
 
   sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => this.after(ms, resolve));
+    const simulatedMs = ms === BY_REVISION.realMs ? BY_REVISION.simulatedMs : ms;
+    return new Promise((resolve) => this.after(simulatedMs, resolve));
   }
 
   after(ms: number, work: () => void): void {

@@ -6,6 +6,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { Dialer } from "../cluster/dialer.ts";
 import type { Machine } from "../cluster/machine.ts";
 import type { User, Users } from "../cluster/users.ts";
+import { hasFeature } from "./plan.ts";
 
 /** The memory for keys. It is so small that about 20 long keys fill a share of it. */
 export const STORE_BYTES = 128 * 1024;
@@ -93,6 +94,9 @@ export class FullShare {
     if (refusal.message === fail("invalidAuthToken").message)
       this.#writers.set(writer, (await this.#users.logIn(user.name)) ?? user);
     if (!isStoreShareExceeded(refusal.message)) return "failed";
+    // While `FullQuota` has taken all space, even a small holder may be refused for that.
+    if (hasFeature(this.#cluster.plan, "quota") && refusal.message.includes("share of space"))
+      return "failed";
     if (writer === "modest") this.#cluster.violate(`${name} says: ${refusal.message}`);
     return "full";
   }

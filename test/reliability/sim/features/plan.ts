@@ -24,9 +24,11 @@ const FEATURES = {
   autoCompaction: (plan) => ({ ...plan, hasAutoCompaction: true }),
   repacking: (plan) => ({ ...plan, hasRepacking: true }),
   distance: (plan) => ({ ...plan, hasDistance: true }),
-  // The next ones only set flags, for which `configOf` asks `hasFeature`.
+  // The next ones set flags of the members. `configOf` and their clients ask `hasFeature`.
   noPreVote: (plan) => plan,
   checkpoints: (plan) => plan,
+  mixedFlags: (plan) => plan,
+  quota: (plan) => plan,
 } as const satisfies Record<string, (plan: Plan) => Plan>;
 
 export type Feature = keyof typeof FEATURES;
@@ -38,11 +40,13 @@ export const SAMPLE_SEEDS = 10;
 /** So few seeds cannot leave it to chance whether these features meet elections and crashes. */
 const IN_SAMPLE: Partial<Record<Feature, readonly number[]>> = {
   noPreVote: [2, 4, 7, 9],
-  checkpoints: [1, 3, 4, 5, 6, 8, 9],
+  checkpoints: [1, 3, 4, 6, 8, 9, 10],
+  mixedFlags: [1, 3, 7, 8, 10],
+  quota: [2, 4, 9],
 };
 
 /** The bounds of `Progress` are not promised with these features. */
-const UNTIMED: readonly Feature[] = ["noPreVote"];
+const UNTIMED: ReadonlySet<Feature> = new Set(["noPreVote", "quota"]);
 
 /** Each feature comes with a third of the seeds, whatever else these have. */
 export function drawFeatures(seed: number): Feature[] {
@@ -57,7 +61,7 @@ export function hasFeature(plan: Plan, feature: Feature): boolean {
 
 /** Gives a plan exactly those of the features that it can have. Throws for an unknown name. */
 export function withFeatures(plan: Plan, wanted: readonly Feature[]): Plan {
-  const features = wanted.filter((one) => !(plan.checksProgress && UNTIMED.includes(one)));
+  const features = wanted.filter((one) => !(plan.checksProgress && UNTIMED.has(one)));
   const unknown = features.find((one) => !ALL.includes(one));
   if (unknown !== undefined) throw new Error(`there is no feature ${unknown}, but ${ALL}`);
   const bare: Plan = { ...plan, hasUsers: false, hasRollbacks: false, features };

@@ -1,51 +1,115 @@
+import { Prng } from "../../../../src/common/base/index.ts";
 import { type Config, makeConfig } from "../../../../src/server/config/config.ts";
+import type { GateName } from "../../../../src/server/config/features.ts";
+import type { FlagName } from "../../../../src/server/config/flag-table.ts";
 import { parseFlags } from "../../../../src/server/config/flags.ts";
 import type { Plan } from "../cluster/plan.ts";
-import { RETENTION_MS } from "../features/auto-compaction.ts";
+import { compactionFlags } from "../features/auto-compaction.ts";
 import { hasFeature } from "../features/plan.ts";
+import { quotaBytesOf, remedyOf } from "../features/quota.ts";
 
 const TICK_MS = 50;
 export const ELECTION_MS = 500;
+/** A plan that keeps so many entries relies on members that catch up without a snapshot. */
+const LONG_LOG_ENTRIES = 500;
 
-/** The configuration of the member on the machine `name`. */
+export type Flags = Partial<Record<FlagName, string | number | boolean>>;
+
+/** Gives the usual value. With the feature `mixedFlags`, each member draws one of all values. */
+type Own = <T>(usual: T, ...others: T[]) => T;
+
+/** The configuration of the member on the machine `name`. `undrawn.ts` lists what never varies. */
 export function configOf(plan: Plan, name: string): Config {
-  const urlOf = (machine: string) => `http://${machine}:2380`;
-  const founders = Array.from({ length: plan.machines }, (_, i) => `m${i + 1}`);
-  const cluster = founders.map((machine) => `${machine}=${urlOf(machine)}`);
-  const { settings, spares, hasRoles, hasChurn } = plan;
-  const flags = {
+  const random = new Prng((plan.seed * 16 + Number(name.slice(1))) ^ 0xf1a6);
+  const own: Own = (...values) =>
+    values[hasFeature(plan, "mixedFlags") ? random.below(values.length) : 0]!;
+  const flags: Flags = {
+    ...clusterFlags(plan, name),
+    ...consensusFlags(plan, own),
+    ...storageFlags(plan, own),
+    ...(plan.hasAutoCompaction && compactionFlags(plan)),
+    "feature-gates": assignments(gatesOf(plan, own)).join(","),
+  };
+  const given = assignments(flags).map((flag) => `--${flag}`);
+  return { ...makeConfig(parseFlags(given, {})), ...scaledDown(plan, own) };
+}
+
+function assignments(values: object): string[] {
+  return Object.entries(values).map(([name, value]) => `${name}=${value}`);
+}
+
+function clusterFlags({ machines, spares, hasRoles, hasChurn }: Plan, name: string): Flags {
+  const urlOf = (machine: string): string => `http://${machine}:2380`;
+  const founders = Array.from({ length: machines }, (_, i) => `m${i + 1}`);
+  return {
     name,
     "data-dir": "/data",
-    "initial-cluster": cluster.join(","),
+    "initial-cluster": founders.map((machine) => `${machine}=${urlOf(machine)}`).join(","),
     "initial-advertise-peer-urls": urlOf(name),
-    "heartbeat-interval": `${TICK_MS}`,
-    "election-timeout": `${ELECTION_MS}`,
-    "max-snapshots": "2",
-    "max-learners": `${(hasRoles ? 1 + Math.max(1, spares) : 1) + (hasChurn ? 1 : 0)}`,
-    "max-wals": "2",
-    "watch-progress-notify-interval": "1s",
-    ...(plan.hasAutoCompaction && { "auto-compaction-retention": `${RETENTION_MS}ms` }),
+    "max-learners": (hasRoles ? 1 + Math.max(1, spares) : 1) + (hasChurn ? 1 : 0),
+    "strict-reconfig-check": !hasChurn,
   };
-  const given = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
-  const config = makeConfig(parseFlags(given, {}));
+}
+
+function consensusFlags(plan: Plan, own: Own): Flags {
   return {
-    ...config,
-    ...settings,
-    preVote: !hasFeature(plan, "noPreVote"),
-    leaseCheckpointSeconds: 1,
-    checksReconfiguration: !hasChurn,
-    hasFairShares: plan.hasShares === true || plan.hasFullShare === true,
-    features: {
-      ...config.features,
-      compactHashCheck: true,
-      leaseCheckpoint: hasFeature(plan, "checkpoints"),
-      leaseCheckpointPersist: hasFeature(plan, "checkpoints") && plan.seed % 2 === 0,
-      initialCorruptCheck: settings.checksInitially,
-      // A leader whose clock stood still while it was paused does not notice the pause.
-      fastLeaseKeepAlive: !plan.faults.some(
-        (fault) => fault.kind === "depose" || (fault.kind === "pause" && fault.clock === "stands"),
-      ),
-    },
-    batchOperationsMax: settings.batchOperations,
+    "heartbeat-interval": TICK_MS,
+    "election-timeout": ELECTION_MS,
+    "pre-vote": !hasFeature(plan, "noPreVote") || own(false, false, true),
+    "initial-election-tick-advance": own(true, false),
+    "snapshot-count": plan.settings.snapshotEntries,
+    "snapshot-catchup-entries": plan.settings.snapshotCatchUpEntries,
+    "downgrade-check-time": own("5s", "500ms"),
+    // Only below version 3.6 does `LeaseCheckpointPersist` decide whether checkpoints are stored.
+    "max-cluster-version": hasFeature(plan, "checkpoints") && plan.seed % 4 === 0 ? "3.5" : "",
+  };
+}
+
+function storageFlags(plan: Plan, own: Own): Flags {
+  const { settings } = plan;
+  return {
+    "max-snapshots": own(2, 1, 0),
+    "max-wals": own(2, 1, 5),
+    "backend-batch-interval": `${own(settings.batchIntervalMs, 20, 100)}ms`,
+    "backend-batch-limit": own(settings.batchOperations, 10_000),
+    "compaction-batch-limit": own(settings.compactionBatch, 5, 1000),
+    "compaction-sleep-interval": own("10ms", "1ms", "30ms"),
+    "corrupt-check-time": `${settings.corruptCheckMs}ms`,
+    "compact-hash-check-time": `${settings.compactHashCheckMs}ms`,
+    "verify-interval": `${settings.verifyIntervalMs}ms`,
+    "watch-progress-notify-interval": own("1s", "200ms"),
+    "fair-shares": plan.hasShares === true || plan.hasFullShare === true,
+    "quota-backend-bytes": hasFeature(plan, "quota")
+      ? quotaBytesOf(plan) * own(1, 1.125)
+      : own(0, -1),
+    "auto-disarm-nospace": remedyOf(plan) === "disarm",
+    "compact-on-low-space": remedyOf(plan) === "compact",
+  };
+}
+
+function gatesOf(plan: Plan, own: Own): Partial<Record<GateName, boolean>> {
+  const hasCheckpoints = hasFeature(plan, "checkpoints") && own(true, true, true, false);
+  // A leader whose clock stood still while it was paused does not notice the pause.
+  const stopsClocks = plan.faults.some(
+    (fault) => fault.kind === "depose" || (fault.kind === "pause" && fault.clock === "stands"),
+  );
+  return {
+    CompactHashCheck: own(true, false),
+    FastLeaseKeepAlive: !stopsClocks && own(true, true, false),
+    InitialCorruptCheck: plan.settings.checksInitially,
+    LeaseCheckpoint: hasCheckpoints,
+    LeaseCheckpointPersist: hasCheckpoints && own(plan.seed % 8 === 0, true, false),
+    PriorityRequest: own(false, true),
+  };
+}
+
+/** Values that are smaller than any flag can make them, so that a short run reaches them. */
+function scaledDown({ settings }: Plan, own: Own): Partial<Config> {
+  const needsLog = settings.snapshotCatchUpEntries >= LONG_LOG_ENTRIES;
+  return {
+    leaseCheckpointSeconds: own(1, 2),
+    pageCacheBytes: own(settings.pageCacheBytes, 1024 * 1024),
+    memoryScale: needsLog ? 1 : own(1, 1 / 2048),
+    heldEntriesBytesMax: own(Infinity, 16 * 1024),
   };
 }
