@@ -229,6 +229,18 @@ test("a checkpoint that is not persisted is forgotten with the process", () => {
   assert.equal(again.get(1n)?.remainingSeconds, 0);
 });
 
+test("a stored checkpoint is taken back for good, even by a member that stores no new ones", () => {
+  const db = Db.create({ pageSize: 4096, source: { read: () => undefined } });
+  const lessor = newLessor(db);
+  granted(lessor, 1n, 1000);
+  lessor.checkpoint({ ID: 1n, remainingTTL: 100 }, 0, { persist: true });
+  lessor.checkpoint({ ID: 1n, remainingTTL: 0 }, 0, { persist: false });
+  const again = newLessor(db);
+  toEnd(again.restore());
+  toEnd(again.promote(0, 0));
+  assert.equal(again.remainingSeconds(again.get(1n)!, 0), 1000);
+});
+
 test("checkpoints come in batches, and none for a lease that is gone or has expired", () => {
   const lessor = checkpointing();
   for (const id of [1n, 2n, 3n, 4n]) granted(lessor, id, 401);

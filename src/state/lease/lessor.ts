@@ -337,7 +337,9 @@ export class Lessor {
     // The lease may have been revoked after the checkpoint was proposed.
     if (lease === undefined) return;
     lease.remainingSeconds = remainingTTL;
-    if (options.persist) this.#persist(lease);
+    // The page file may have a checkpoint from another member's snapshot, or from a time with
+    // another version or other flags. A restart must not bring that back after a renewal.
+    if (options.persist || remainingTTL === 0) this.#persist(lease);
     if (this.#primary) this.#scheduleCheckpoint(lease, now);
   }
 
