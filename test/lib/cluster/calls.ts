@@ -151,12 +151,13 @@ const putOf = ({ key, value, lease }: Write & { kind: "put" }) => ({
   lease: leaseOf(lease),
 });
 
+/** The loads of real clusters only compare revisions for equality. */
 const compareOf = ({ key, modRevision }: Compare) =>
   create(CompareSchema, {
     key: bytesOf(key),
     result: Compare_CompareResult.EQUAL,
     target: Compare_CompareTarget.MOD,
-    targetUnion: { case: "modRevision", value: BigInt(modRevision) },
+    targetUnion: { case: "modRevision", value: BigInt(modRevision!) },
   });
 
 function operationOf(step: Step) {

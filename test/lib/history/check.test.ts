@@ -249,3 +249,31 @@ test("a lease ends neither early nor in parts", () => {
   assert.equal(violations([grant, ...writes, revoke], told(++clock, ...both)), "");
   assert.match(violations([grant, ...writes, revoke], told(++clock)), /still there/);
 });
+
+test("a put must leave the lease that it names or keeps, and return the pair before it", () => {
+  const first = pair("a", "1", 2, 1, "f");
+  const judge = (lease: string | undefined, pairs: Pair[]): string => {
+    const operations = [
+      call({ kind: "put", key: "a", value: "1", lease: "f" }, { revision: 2 }),
+      call(
+        { kind: "put", key: "a", value: "2", keepsLease: true, wantsPrevious: true },
+        { revision: 3, pairs },
+      ),
+    ];
+    return violations(operations, watch(first, pair("a", "2", 3, 2, lease)));
+  };
+  assert.equal(judge("f", [first.pair!]), "");
+  assert.match(judge(undefined, [first.pair!]), /asked was/);
+  assert.match(judge("f", []), /wrong read/);
+});
+
+test("a watch must obey its filter, and get the right previous pairs", () => {
+  const operations = [put("a", "1", 2), put("a", "2", 3)];
+  const [first, second] = [pair("a", "1", 2), pair("a", "2", 3, 2)];
+  const all = watch(first, { ...second, previous: first.pair! });
+  assert.equal(violations(operations, all, { ...watch(3), omits: "put" }), "");
+  assert.match(violations(operations, all, { ...watch(3), omits: "delete" }), /overtook/);
+  assert.match(violations(operations, { ...all, omits: "put" }), /others saw/);
+  const wrong = watch(first, { ...second, previous: second.pair! });
+  assert.match(violations(operations, wrong), /was not there before/);
+});

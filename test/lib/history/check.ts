@@ -6,6 +6,7 @@
  * checker verifies that this order explains every answer and agrees with real time.
  */
 import { type ChangeLog, mergeWatches, type Say } from "./log.ts";
+import { holdsFor } from "./compares.ts";
 import { LeaseRules } from "./leases.ts";
 import {
   type Change,
@@ -149,6 +150,10 @@ class Check {
     if (!this.#fits(operation, changes)) {
       this.#say(`revision ${revision} is ${JSON.stringify(changes)}, asked was ${show(operation)}`);
     }
+    const { length: deleted } = changes.filter(({ pair }) => pair === undefined);
+    if (operation.request.kind === "delete" && (operation.answer?.deleted ?? deleted) !== deleted) {
+      this.#say(`revision ${revision} deleted ${deleted} keys: ${show(operation)}`);
+    }
     this.#checkPresent(operation, changes);
     this.#place(operation, revision, true);
   }
@@ -175,23 +180,28 @@ class Check {
   /** Whether an operation, carried out on the state before, makes exactly these changes. */
   #fits({ request, answer }: Operation, changes: readonly Change[]): boolean {
     if (request.kind !== "txn") return this.#makes(possibleWrites(request), changes);
-    const holds = request.compares.every(
-      ({ key, modRevision }) => (this.#state.get(key)?.modRevision ?? 0) === modRevision,
-    );
+    const holds = request.compares.every((compare) => {
+      const pairs = this.#keysIn(compare).map((key) => this.#state.get(key)!);
+      return holdsFor(compare, pairs);
+    });
     if (answer !== undefined && answer.succeeded !== holds) return false;
     return this.#makes((holds ? request.success : request.failure).filter(isWriteStep), changes);
   }
 
   #makes(writes: readonly Write[], changes: readonly Change[]): boolean {
-    const made = new Map<string, string | undefined>();
+    const made = new Map<string, { value?: string; lease?: string | undefined }>();
     for (const write of writes) {
-      if (write.kind === "put") made.set(write.key, write.value);
-      else for (const key of this.#keysIn(write)) made.set(key, undefined);
+      const before = this.#state.get(write.key);
+      if (write.kind === "delete") for (const key of this.#keysIn(write)) made.set(key, {});
+      else if (!write.keepsLease) made.set(write.key, write);
+      else if (before === undefined) return false;
+      else made.set(write.key, { value: write.value, lease: before.lease });
     }
-    return (
-      made.size === changes.length &&
-      changes.every(({ key, pair }) => made.has(key) && made.get(key) === pair?.value)
-    );
+    const isMade = ({ key, pair }: Change): boolean => {
+      const asked = made.get(key);
+      return asked !== undefined && asked.value === pair?.value && asked.lease === pair?.lease;
+    };
+    return made.size === changes.length && changes.every(isMade);
   }
 
   #keysIn(span: { readonly key: string; readonly end?: string }): string[] {
@@ -331,6 +341,9 @@ function mayBeStale(request: Request): boolean {
 function readingsOf(operation: Operation): Reading[] {
   const { request, answer } = operation;
   if (answer === undefined) return [];
+  if ("wantsPrevious" in request && request.wantsPrevious) {
+    return [{ operation, read: { ...request, kind: "range" }, found: answer.pairs, earlier: [] }];
+  }
   const ranges = request.kind === "txn" ? answer.ranges : [answer.pairs];
   const steps = stepsOf(request, answer);
   const readings: Reading[] = [];

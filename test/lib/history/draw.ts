@@ -1,6 +1,7 @@
-/** Random reads for the transactions of a load. */
+/** Random reads and comparisons for the transactions of a load. */
 import type { Prng } from "../../../src/common/base/index.ts";
-import type { Compare, Read, Request, Step, Write } from "./types.ts";
+import { TARGETS } from "./compares.ts";
+import type { Compare, Pair, Read, Request, Step, Write } from "./types.ts";
 
 /**
  * Puts up to three reads before, between and after the writes of a branch. Half of them read a key
@@ -22,4 +23,12 @@ export function withReads(writes: readonly Write[], random: Prng, drawRead: () =
 export function drawReadOnlyTxn(compare: Compare, random: Prng, drawRead: () => Read): Request {
   const read = (): Read => ({ ...drawRead(), isSerializable: random.oneIn(2) });
   return { kind: "txn", compares: [compare], success: [read(), read()], failure: [read(), read()] };
+}
+
+/** Any comparison with a field of a pair that was read, so that equality is not rare. */
+export function drawCompare(pair: Pair, random: Prng): Compare {
+  const target = TARGETS[random.below(TARGETS.length)]!;
+  const is = (["equal", "notEqual", "less", "greater"] as const)[random.below(4)]!;
+  const { key } = pair;
+  return { key, ...(random.oneIn(4) && { end: `${key}~` }), is, [target]: pair[target] ?? "0" };
 }

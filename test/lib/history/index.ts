@@ -3,7 +3,8 @@
  * operations and watches, and returns the violations.
  */
 export { checkHistory } from "./check.ts";
-export { drawReadOnlyTxn, withReads } from "./draw.ts";
+export { targetOf, TARGETS } from "./compares.ts";
+export { drawCompare, drawReadOnlyTxn, withReads } from "./draw.ts";
 export { mergeWatches } from "./log.ts";
 export {
   type Answer,

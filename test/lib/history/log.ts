@@ -1,5 +1,6 @@
 /** Merges the messages of all watches into one log of changes, and checks each watch against it. */
-import { type Change, isIn, type Watched } from "./types.ts";
+import { isDeepStrictEqual } from "node:util";
+import { type Change, isIn, type Pair, type Watched } from "./types.ts";
 
 /** All changes by revision, without holes from `first` to `last`. */
 export class ChangeLog {
@@ -15,6 +16,15 @@ export class ChangeLog {
     this.knownAt.set(revision, Math.min(at, this.knownAt.get(revision) ?? at));
     this.first = Math.min(this.first, revision);
     this.last = Math.max(this.last, revision);
+  }
+
+  /** What was stored under a key just before a revision. */
+  before(key: string, revision: number): Pair | undefined {
+    for (let at = revision - 1; at >= this.first; at--) {
+      const change = this.revisions.get(at)?.find((one) => one.key === key);
+      if (change !== undefined) return change.pair;
+    }
+    return undefined;
   }
 
   *[Symbol.iterator](): Generator<readonly [number, readonly Change[]]> {
@@ -83,15 +93,23 @@ function checkWatch(watched: Watched, log: ChangeLog, say: Say): void {
 }
 
 function concerns(log: ChangeLog, revision: number, watched: Watched): boolean {
-  return (log.revisions.get(revision) ?? []).some(({ key }) => isIn(key, watched));
+  return (log.revisions.get(revision) ?? []).some((change) => isWanted(change, watched));
+}
+
+function isWanted({ key, pair }: Change, watched: Watched): boolean {
+  return isIn(key, watched) && watched.omits !== (pair === undefined ? "delete" : "put");
 }
 
 function checkGroup(watched: Watched, group: readonly Change[], log: ChangeLog, say: Say): void {
   const revision = group[0]!.revision;
-  const expected = log.revisions.get(revision)!.filter(({ key }) => isIn(key, watched));
+  const expected = log.revisions.get(revision)!.filter((change) => isWanted(change, watched));
   const show = (changes: readonly Change[]) => JSON.stringify(changes.map(withoutRevision));
   if (show(sorted(group)) !== show(sorted(expected))) {
     say(`${watched.by}: revision ${revision} is ${show(group)}, others saw ${show(expected)}`);
+  }
+  for (const { key, previous } of group) {
+    if (previous === undefined || isDeepStrictEqual(previous, log.before(key, revision))) continue;
+    say(`${watched.by}: ${JSON.stringify(previous)} was not there before revision ${revision}`);
   }
 }
 

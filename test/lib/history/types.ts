@@ -17,6 +17,8 @@ export interface Change {
   readonly key: string;
   /** What is stored from now on; undefined: the key was deleted. */
   readonly pair: Pair | undefined;
+  /** What was stored before, if the watch was told. */
+  readonly previous?: Pair;
 }
 
 /** The keys from `key` up to but not including `end`. Without `end`, only `key`. */
@@ -25,9 +27,19 @@ export interface Span {
   readonly end?: string;
 }
 
-export type Write =
-  | { readonly kind: "put"; readonly key: string; readonly value: string; readonly lease?: string }
-  | ({ readonly kind: "delete" } & Span);
+interface Put {
+  readonly kind: "put";
+  readonly key: string;
+  readonly value: string;
+  readonly lease?: string;
+  /** The key must exist, and keeps its lease. */
+  readonly keepsLease?: boolean;
+}
+
+export type Write = (Put | ({ readonly kind: "delete" } & Span)) & {
+  /** Whether the answer has the pairs that were replaced or deleted. Not in a transaction. */
+  readonly wantsPrevious?: boolean;
+};
 
 export interface Read extends Span {
   readonly kind: "range";
@@ -39,10 +51,10 @@ export interface Read extends Span {
 /** One operation in a branch of a transaction. */
 export type Step = Write | Read;
 
-/** Holds when the key was last written at this revision; 0: when there is no such key. */
-export interface Compare {
-  readonly key: string;
-  readonly modRevision: number;
+/** Compares one field of each pair in the span. It has exactly that one of the fields. */
+export interface Compare extends Span, Partial<Omit<Pair, "key">> {
+  /** How the stored field must relate to the given one. By default they must be equal. */
+  readonly is?: "equal" | "notEqual" | "less" | "greater";
 }
 
 export type Request =
@@ -53,6 +65,11 @@ export type Request =
       /** Either branch may be empty, and writes no key twice. */
       readonly success: readonly Step[];
       readonly failure: readonly Step[];
+      /**
+       * All but the first step of each branch are sent in a nested transaction with the same
+       * comparisons. That changes nothing, since all comparisons are made before the first write.
+       */
+      readonly isNested?: boolean;
     }
   | { readonly kind: "grant"; readonly lease: string; readonly ttlSeconds: number }
   | { readonly kind: "renew"; readonly lease: string }
@@ -64,6 +81,7 @@ export type Request =
 export interface Answer {
   /** The revision in the header. */
   readonly revision: number;
+  /** What a range found, or what a write with `wantsPrevious` has replaced or deleted. */
   readonly pairs?: readonly Pair[];
   /** What each read of a transaction found, in their order. */
   readonly ranges?: readonly (readonly Pair[])[];
@@ -92,6 +110,8 @@ export interface Watched extends Span {
   readonly by: string;
   /** The first revision that it asked for. */
   readonly from: number;
+  /** The kind of events that its filter leaves out. */
+  readonly omits?: Write["kind"] | undefined;
   /** In the order of arrival. */
   readonly messages: readonly WatchMessage[];
 }

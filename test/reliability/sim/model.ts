@@ -35,6 +35,8 @@ export interface Change {
   readonly pair: Pair | undefined;
 }
 
+type Operand = number | bigint | string;
+
 /** A simple model of the store and its leases. Answers are short texts. */
 export class Model {
   revision = 1;
@@ -89,7 +91,7 @@ export class Model {
     const { compare, success, failure } = toEnd(decodeTxnRequest(body));
     if (this.#full.size > 0 && [...success, ...failure].some(mayPut)) return "noSpace";
     const succeeded = compare.every((one) => this.#holds(one));
-    const answer = this.#txn(succeeded ? success : failure);
+    const answer = this.#txn(this.#flatten(succeeded ? success : failure));
     return answer.startsWith("revision") ? `${answer}, ${succeeded}` : answer;
   }
 
@@ -99,14 +101,28 @@ export class Model {
     return keys.every((key) => this.#holdsFor(this.pairs.get(key), compare));
   }
 
-  #holdsFor(pair: Pair | undefined, { target, result, number, value }: Compare): boolean {
-    const [a, b] =
-      target === COMPARE_TARGET.value
-        ? [pair?.value, bytesToText(value)]
-        : [(target === COMPARE_TARGET.mod ? pair?.mod : pair?.version) ?? 0, number];
+  #holdsFor(pair: Pair | undefined, { target, result, number, value, lease }: Compare): boolean {
+    const operands: Record<number, [Operand | undefined, Operand]> = {
+      [COMPARE_TARGET.version]: [pair?.version ?? 0, number],
+      [COMPARE_TARGET.create]: [pair?.create ?? 0, number],
+      [COMPARE_TARGET.mod]: [pair?.mod ?? 0, number],
+      [COMPARE_TARGET.value]: [pair?.value, bytesToText(value)],
+      [COMPARE_TARGET.lease]: [pair?.lease ?? 0n, lease],
+    };
+    const [a, b] = operands[target]!;
     if (a === undefined) return false;
     if (result === COMPARE_RESULT.less) return a < b;
-    return result === COMPARE_RESULT.equal ? a === b : a > b;
+    if (result === COMPARE_RESULT.greater) return a > b;
+    return result === COMPARE_RESULT.equal ? a === b : a !== b;
+  }
+
+  /** Replaces each nested transaction by the branch that the present state chooses. */
+  #flatten(steps: readonly RequestOp[]): RequestOp[] {
+    return steps.flatMap((step) => {
+      if (step.kind !== "txn") return step;
+      const { compare, success, failure } = step.txn;
+      return this.#flatten(compare.every((one) => this.#holds(one)) ? success : failure);
+    });
   }
 
   #txn(steps: readonly RequestOp[]): string {
@@ -115,8 +131,9 @@ export class Model {
     this.#sub = 0;
     for (const step of steps) {
       if (step.kind === "put") {
-        const { key, value, lease } = step.put;
-        this.#put(bytesToKey(key), bytesToText(value), lease);
+        const key = bytesToKey(step.put.key);
+        const { lease } = step.put.ignoreLease ? this.pairs.get(key)! : step.put;
+        this.#put(key, bytesToText(step.put.value), lease);
       } else if (step.kind === "delete") {
         const { key, rangeEnd } = step.delete;
         this.#delete(bytesToKey(key), bytesToKey(rangeEnd));
@@ -128,6 +145,8 @@ export class Model {
   #refusalOf(step: RequestOp): string | undefined {
     if (step.kind === "put" && step.put.lease !== 0n && !this.leases.has(step.put.lease))
       return "leaseNotFound";
+    if (step.kind === "put" && step.put.ignoreLease && !this.pairs.has(bytesToKey(step.put.key)))
+      return "keyNotFound";
     if (step.kind !== "range" || step.range.revision === 0) return undefined;
     if (step.range.revision > this.revision) return "futureRev";
     return step.range.revision < this.compacted ? "compacted" : undefined;

@@ -3,8 +3,10 @@ import { api, decodeMessage, encodeMessage, fail } from "../../../../src/wire/pr
 import {
   type Answer,
   type Compare,
+  drawCompare,
   drawReadOnlyTxn,
   type Operation,
+  type Pair,
   type Read,
   type Request,
   withReads,
@@ -15,6 +17,9 @@ import { Dialer, type Reply, type World } from "./dialer.ts";
 import { encode, type Encoded, leaseOf, revisionOf } from "./encode.ts";
 
 const KEYS = 24;
+/** Keys that move between the leases of all clients. */
+const MOVING = { key: "l/m", end: "l/n" } as const;
+const MOVING_KEYS = 3;
 const LEASES_MAX = 4;
 const TIMEOUT_MS = 4000;
 const TRIES_MAX = 100;
@@ -34,6 +39,8 @@ export class Load {
   isOver = false;
   /** No client sends requests until then. */
   quietUntil = 0;
+  /** The pairs of the latest answer that had any. */
+  lastRead: readonly Pair[] = [];
   /** Length of a second on the fastest clock of a member. Leases end by the clocks of members. */
   readonly #shareOfSecond: number;
   readonly #known = new Map<string, number>();
@@ -53,6 +60,7 @@ export class Load {
 
   learn({ request, answer }: Operation): void {
     this.revision = Math.max(this.revision, answer!.revision);
+    if (answer!.pairs?.length) this.lastRead = answer!.pairs;
     if (request.kind === "put") this.#known.set(request.key, answer!.revision);
   }
 
@@ -96,6 +104,7 @@ export class Client {
       if (this.#random.oneIn(50)) await this.#compact();
       else if (this.#random.oneIn(100)) await this.#vanish();
       else if (this.#random.oneIn(60)) await this.#race();
+      else if (this.#random.oneIn(25)) await this.#askTimeToLive();
       else if (this.#random.oneIn(8)) await this.#burst();
       else await this.#perform(this.#draw());
     }
@@ -133,16 +142,38 @@ export class Client {
   #draw(): Request {
     const random = this.#random;
     const dice = random.below(100);
-    if (dice < 38) return { kind: "put", key: this.#key(), value: this.#value() };
+    const wantsPrevious = random.oneIn(3);
+    if (dice < 31) return { kind: "put", key: this.#key(), value: this.#value(), wantsPrevious };
+    if (dice < 37) return { ...this.#move(), wantsPrevious };
+    if (dice < 38) return { kind: "range", ...MOVING };
     if (dice < 49) return { kind: "range", key: this.#key() };
     if (dice < 54) return this.#readOnlyTxn();
     if (dice < 58) return { kind: "range", key: this.#key(), isSerializable: true };
     if (dice < 61) return { kind: "range", key: "k/", end: "k0" };
     if (dice < 65) return this.#oldRange();
     if (dice < 79) return this.#txn();
-    if (dice < 84) return { kind: "delete", key: this.#key() };
-    if (dice < 86) return { kind: "delete", key: "k/1", end: "k/2" };
+    if (dice < 84) return { kind: "delete", key: this.#key(), wantsPrevious };
+    if (dice < 86) return { kind: "delete", key: "k/1", end: "k/2", wantsPrevious };
     return this.#lease(dice);
+  }
+
+  /** Gives a key another lease or none, or lets it keep the one that it has. */
+  #move(): Write {
+    const key = MOVING.key + this.#random.below(MOVING_KEYS);
+    const put = { kind: "put", key, value: this.#value() } as const;
+    if (this.#random.oneIn(4)) return { ...put, keepsLease: true };
+    const lease = this.#leases[this.#random.below(this.#leases.length + 1)];
+    return lease === undefined ? put : { ...put, lease };
+  }
+
+  /** The answer is no part of the history, since only the log can tell whether it is right. */
+  async #askTimeToLive(): Promise<void> {
+    const path = "/etcdserverpb.Lease/LeaseTimeToLive";
+    const asked = this.#leases.map((lease) => {
+      const bytes = encodeMessage(api.LeaseTimeToLiveRequest, { ID: leaseOf(lease), keys: true });
+      return this.#dialer.ask(this.#machine, path, bytes, TIMEOUT_MS);
+    });
+    await Promise.all(asked);
   }
 
   #oldRange(): Read {
@@ -166,6 +197,12 @@ export class Client {
     return { key, modRevision: this.#load.known(key) };
   }
 
+  #compareLastRead(): Compare[] {
+    const { lastRead } = this.#load;
+    if (lastRead.length === 0) return [];
+    return [drawCompare(lastRead[this.#random.below(lastRead.length)]!, this.#random)];
+  }
+
   /** A read in a transaction. If its revision is compacted, the transaction must write nothing. */
   #read(): Read {
     if (this.#random.oneIn(8)) return this.#oldRange();
@@ -187,18 +224,24 @@ export class Client {
       if (this.#random.oneIn(2)) success.push({ kind: "delete", key: other });
       else success.push({ kind: "put", key: other, value: this.#value() });
     }
+    if (this.#random.oneIn(8)) success.push({ kind: "delete", ...MOVING });
+    else if (this.#random.oneIn(6)) success.push(this.#move());
     const failure: Write[] = this.#random.oneIn(2)
       ? []
       : [{ kind: "put", key: "k/t", value: this.#value() }];
     return {
       kind: "txn",
-      compares: [compare],
+      compares: [
+        ...(this.#random.oneIn(2) ? [compare] : this.#compareLastRead()),
+        ...(this.#random.oneIn(4) ? this.#compareLastRead() : []),
+      ],
+      isNested: this.#random.oneIn(4),
       success: withReads(success, this.#random, () => this.#read()),
       failure: withReads(failure, this.#random, () => this.#read()),
     };
   }
 
-  /** Keys with a lease are deleted together with the lease only. */
+  /** No plain delete hits keys with a lease: without its answer, it would look like an expiry. */
   #lease(dice: number): Request {
     const lease = this.#leases[this.#random.below(Math.max(1, this.#leases.length))];
     if (lease === undefined || (dice < 88 && this.#leases.length < LEASES_MAX)) {
@@ -338,6 +381,6 @@ function renewalOf(reply: Reply): Answer | Reply {
 function isVoid({ message }: Reply): boolean {
   const known = /too many requests|not supported for learner|lease not found|connection refused/;
   const isLimited = /^quord: (policy|share)/.test(message);
-  const errors = [fail("diskStalled"), fail("compacted"), fail("futureRev")];
+  const errors = [fail("diskStalled"), fail("compacted"), fail("futureRev"), fail("keyNotFound")];
   return known.test(message) || isLimited || errors.some((error) => error.message === message);
 }

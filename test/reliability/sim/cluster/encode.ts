@@ -1,15 +1,24 @@
 /** Turns requests of a history into messages of the API, and replies back into answers. */
 import { bytesToKey, keyToBytes } from "../../../../src/common/base/index.ts";
-import { api, decodeMessage, encodeMessage, type Init } from "../../../../src/wire/proto/index.ts";
-import type {
-  Answer,
-  Change,
-  Pair,
-  Read,
-  Request,
-  Span,
-  Step,
-  Write,
+import {
+  api,
+  COMPARE_RESULT,
+  decodeMessage,
+  encodeMessage,
+  type Init,
+} from "../../../../src/wire/proto/index.ts";
+import {
+  type Answer,
+  type Change,
+  type Compare,
+  type Pair,
+  type Read,
+  type Request,
+  type Span,
+  type Step,
+  targetOf,
+  TARGETS,
+  type Write,
 } from "../../../lib/history/index.ts";
 
 /** The range end that stands for all keys from the first one on. */
@@ -28,15 +37,23 @@ export function encode(request: Exclude<Request, { kind: "renew" }>): Encoded {
       return {
         path: "/etcdserverpb.KV/Put",
         bytes: encodeMessage(api.PutRequest, putOf(request)),
-        decode: (bytes) => ({ revision: revisionOf(decodeMessage(api.PutResponse, bytes)) }),
+        decode: (bytes) => {
+          const answer = decodeMessage(api.PutResponse, bytes);
+          const pairs = answer.prevKv === undefined ? [] : [pairOf(answer.prevKv)];
+          return { revision: revisionOf(answer), ...(request.wantsPrevious && { pairs }) };
+        },
       };
     case "delete":
       return {
         path: "/etcdserverpb.KV/DeleteRange",
-        bytes: encodeMessage(api.DeleteRangeRequest, spanOf(request)),
+        bytes: encodeMessage(api.DeleteRangeRequest, {
+          ...spanOf(request),
+          prevKv: request.wantsPrevious === true,
+        }),
         decode: (bytes) => {
           const answer = decodeMessage(api.DeleteRangeResponse, bytes);
-          return { revision: revisionOf(answer), deleted: answer.deleted };
+          const previous = request.wantsPrevious && { pairs: answer.prevKvs.map(pairOf) };
+          return { revision: revisionOf(answer), deleted: answer.deleted, ...previous };
         },
       };
     case "range":
@@ -77,25 +94,24 @@ function encodeRange(request: Read): Encoded {
 }
 
 function encodeTxn(request: Request & { kind: "txn" }): Encoded {
-  const message: Init<api.TxnRequest> = {
-    compare: request.compares.map(({ key, modRevision }) => ({
-      key: keyToBytes(key),
-      target: MOD,
-      modRevision,
-    })),
-    success: request.success.map(opOf),
-    failure: request.failure.map(opOf),
+  const compare = request.compares.map(compareOf);
+  const branch = (name: "success" | "failure"): Init<api.RequestOp>[] => {
+    const ops = request[name].map(opOf);
+    if (!request.isNested) return ops;
+    return [...ops.slice(0, 1), { requestTxn: { compare, [name]: ops.slice(1) } }];
   };
+  const message = { compare, success: branch("success"), failure: branch("failure") };
   return {
     path: "/etcdserverpb.KV/Txn",
     bytes: encodeMessage(api.TxnRequest, message),
     decode: (bytes) => {
       const answer = decodeMessage(api.TxnResponse, bytes);
-      const deleted = answer.responses.reduce(
+      const responses = answer.responses.flatMap((one) => one.responseTxn?.responses ?? one);
+      const deleted = responses.reduce(
         (sum, { responseDeleteRange }) => sum + (responseDeleteRange?.deleted ?? 0),
         0,
       );
-      const ranges = answer.responses.flatMap(({ responseRange }) =>
+      const ranges = responses.flatMap(({ responseRange }) =>
         responseRange === undefined ? [] : [responseRange.kvs.map(pairOf)],
       );
       return { revision: revisionOf(answer), succeeded: answer.succeeded, deleted, ranges };
@@ -103,8 +119,18 @@ function encodeTxn(request: Request & { kind: "txn" }): Encoded {
   };
 }
 
-/** Compare.CompareTarget. */
-const MOD = 2;
+function compareOf(compare: Compare): Init<api.Compare> {
+  const { is = "equal", value, lease } = compare;
+  const target = targetOf(compare);
+  return {
+    ...spanOf(compare),
+    target: TARGETS.indexOf(target),
+    result: COMPARE_RESULT[is],
+    [target]: compare[target],
+    ...(value !== undefined && { value: keyToBytes(value) }),
+    ...(lease !== undefined && { lease: leaseOf(lease) }),
+  };
+}
 
 function opOf(step: Step): Init<api.RequestOp> {
   if (step.kind === "range") return { requestRange: rangeOf(step) };
@@ -116,10 +142,12 @@ function rangeOf(read: Read): Init<api.RangeRequest> {
   return { ...spanOf(read), serializable, revision };
 }
 
-const putOf = ({ key, value, lease }: Write & { kind: "put" }) => ({
+const putOf = ({ key, value, lease, keepsLease, wantsPrevious }: Write & { kind: "put" }) => ({
   key: keyToBytes(key),
   value: keyToBytes(value),
   lease: lease === undefined ? 0n : leaseOf(lease),
+  ignoreLease: keepsLease === true,
+  prevKv: wantsPrevious === true,
 });
 
 export function spanOf({ key, end }: Span) {
@@ -147,7 +175,12 @@ function pairOf(kv: api.KeyValue): Pair {
 /** Event.EventType. */
 const DELETE = 1;
 
-export function changeOf({ type, kv }: api.Event): Change {
+export function changeOf({ type, kv, prevKv }: api.Event): Change {
   const revision = kv!.modRevision;
-  return { revision, key: bytesToKey(kv!.key), pair: type === DELETE ? undefined : pairOf(kv!) };
+  return {
+    revision,
+    key: bytesToKey(kv!.key),
+    pair: type === DELETE ? undefined : pairOf(kv!),
+    ...(prevKv && { previous: pairOf(prevKv) }),
+  };
 }

@@ -8,6 +8,8 @@ import { changeOf, revisionOf, spanOf } from "./encode.ts";
 const RECONNECT_MS = 100;
 /** Time after which a watcher gives up a silent stream, because the member may hang. */
 const SILENCE_MS = 6000;
+/** What each `WatchCreateRequest.FilterType` leaves out. */
+const FILTERS = ["put", "delete"] as const;
 
 export interface WatcherOptions extends Span {
   readonly name: string;
@@ -31,6 +33,7 @@ export class Watcher {
   readonly #options: WatcherOptions;
   readonly #dialer: Dialer;
   readonly #random: Prng;
+  readonly #omits: Watched["omits"];
   #call: ClientCall | undefined;
   #next = 0;
   #heardAt = 0;
@@ -42,6 +45,7 @@ export class Watcher {
     this.#options = options;
     this.#dialer = new Dialer(options.name, options.world);
     this.#random = new Prng(options.seed);
+    this.#omits = this.#random.oneIn(4) ? FILTERS[this.#random.below(2)] : undefined;
   }
 
   async run(isOver: () => boolean): Promise<void> {
@@ -61,7 +65,8 @@ export class Watcher {
 
   #begin(from: number): void {
     const { name, key, end } = this.#options;
-    this.watched.push({ by: name, key, ...(end !== undefined && { end }), from, messages: [] });
+    const span = { key, ...(end !== undefined && { end }) };
+    this.watched.push({ by: name, ...span, omits: this.#omits, from, messages: [] });
     this.reached = Math.max(this.reached, from - 1);
   }
 
@@ -85,7 +90,8 @@ export class Watcher {
     this.#call = call;
     // While a pass waits for previous pairs, writes take the store beyond its events.
     const { hasFragments: fragment, isSlow: prevKv } = this.#options;
-    const options = { startRevision: this.#next, progressNotify: true, fragment, prevKv };
+    const filters = this.#omits === undefined ? [] : [FILTERS.indexOf(this.#omits)];
+    const options = { startRevision: this.#next, progressNotify: true, fragment, prevKv, filters };
     this.#ask({ createRequest: { ...spanOf(this.#options), ...options } });
   }
 
