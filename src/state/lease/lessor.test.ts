@@ -229,6 +229,21 @@ test("a checkpoint that is not persisted is forgotten with the process", () => {
   assert.equal(again.get(1n)?.remainingSeconds, 0);
 });
 
+test("after a restart, a long lease counts as checkpointed, since others may remember one", () => {
+  const db = Db.create({ pageSize: 4096, source: { read: () => undefined } });
+  const lessor = newLessor(db);
+  granted(lessor, 1n, 1000);
+  granted(lessor, 2n, 300);
+  lessor.checkpoint({ ID: 1n, remainingTTL: 100 }, 0, { persist: false });
+  const again = new Lessor({
+    bucket: db.bucket("lease"),
+    ttlSecondsMin: 2,
+    checkpointSeconds: 300,
+  });
+  toEnd(again.restore());
+  assert.deepEqual([again.get(1n)?.remainingSeconds, again.get(2n)?.remainingSeconds], [1000, 0]);
+});
+
 test("a stored checkpoint is taken back for good, even by a member that stores no new ones", () => {
   const db = Db.create({ pageSize: 4096, source: { read: () => undefined } });
   const lessor = newLessor(db);

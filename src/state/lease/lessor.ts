@@ -117,6 +117,9 @@ export class Lessor {
         if (!isFound) return true;
         isBegun = true;
         const lease = decodeLease(cursor.value, this.ttlSecondsMin);
+        // Other members may remember a checkpoint that was not stored. One of the whole TTL takes
+        // no time from the lease, and makes its next renewal here clear theirs.
+        if (lease.ttlSeconds > this.#checkpointSeconds) lease.remainingSeconds ||= lease.ttlSeconds;
         this.#leases.set(lease.id, lease);
         this.#digest.add(checksumOf(lease));
       }
