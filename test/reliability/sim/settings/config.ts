@@ -60,9 +60,13 @@ function consensusFlags(plan: Plan, own: Own): Flags {
     "snapshot-count": plan.settings.snapshotEntries,
     "snapshot-catchup-entries": plan.settings.snapshotCatchUpEntries,
     "downgrade-check-time": own("5s", "500ms"),
-    // Only below version 3.6 does `LeaseCheckpointPersist` decide whether checkpoints are stored.
-    "max-cluster-version": hasFeature(plan, "checkpoints") && plan.seed % 4 === 0 ? "3.5" : "",
+    "max-cluster-version": isOldCluster(plan) ? "3.5" : "",
   };
+}
+
+/** Only below version 3.6 does `LeaseCheckpointPersist` decide whether checkpoints are stored. */
+function isOldCluster(plan: Plan): boolean {
+  return hasFeature(plan, "checkpoints") && plan.seed % 4 === 0;
 }
 
 function storageFlags(plan: Plan, own: Own): Flags {
@@ -88,7 +92,9 @@ function storageFlags(plan: Plan, own: Own): Flags {
 }
 
 function gatesOf(plan: Plan, own: Own): Partial<Record<GateName, boolean>> {
-  const hasCheckpoints = hasFeature(plan, "checkpoints") && own(true, true, true, false);
+  // In an old cluster, a member without this gate would not clear the checkpoints that it forgot.
+  const hasCheckpoints =
+    hasFeature(plan, "checkpoints") && (isOldCluster(plan) || own(true, true, true, false));
   // A leader whose clock stood still while it was paused does not notice the pause.
   const stopsClocks = plan.faults.some(
     (fault) => fault.kind === "depose" || (fault.kind === "pause" && fault.clock === "stands"),
@@ -104,10 +110,10 @@ function gatesOf(plan: Plan, own: Own): Partial<Record<GateName, boolean>> {
 }
 
 /** Values that are smaller than any flag can make them, so that a short run reaches them. */
-function scaledDown({ settings }: Plan, own: Own): Partial<Config> {
+function scaledDown({ seed, settings }: Plan, own: Own): Partial<Config> {
   const needsLog = settings.snapshotCatchUpEntries >= LONG_LOG_ENTRIES;
   return {
-    leaseCheckpointSeconds: own(1, 2),
+    leaseCheckpointSeconds: seed % 3 === 2 ? 2 : 1,
     pageCacheBytes: own(settings.pageCacheBytes, 1024 * 1024),
     memoryScale: needsLog ? 1 : own(1, 1 / 2048),
     heldEntriesBytesMax: own(Infinity, 16 * 1024),
