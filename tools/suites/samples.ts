@@ -25,6 +25,8 @@ export const SAMPLES: readonly string[] = [
   "managers --only pnpm-node20",
   "integration --quick",
   "readme",
+  "sim --churn --features= --seconds 10 --seeds 18",
+  "sim --kinds refuse --seconds 20 --seeds 6",
   "sim --copies --seeds 30",
   "sim-members --seeds 150",
   "explore grow shrink grow-snapshot replica file-removal",

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { SAMPLES } from "../../../../tools/suites/samples.ts";
 import { RECIPE_PLANTS } from "../../../clients/recipes/plants.ts";
 import { INTEGRATION_PLANTS } from "../../../compatibility/etcd-suites/integration/plants.ts";
 import { POWER_PLANTS } from "../../power/plants.ts";
@@ -37,4 +38,10 @@ test("faults and tests are named for bugs that there are", () => {
     assert.ok(names.has(name));
   for (const name of Object.keys(FOCUS)) assert.ok(!(name in FOUND_BY_TEST), `${name} has a test`);
   for (const file of Object.values(FOUND_BY_TEST)) assert.ok(existsSync(join(ROOT, file)), file);
+});
+
+test("each fault of the changelog is left to a sample or a test that CI runs", () => {
+  for (const check of Object.values(FOUND_IN_CI)) {
+    assert.ok(SAMPLES.includes(check) || existsSync(join(ROOT, check)), check);
+  }
 });
