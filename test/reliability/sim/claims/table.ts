@@ -26,8 +26,7 @@ export const MESSAGES: Record<keyof typeof MESSAGE_TYPE, readonly Rule<raft.Sent
   heartbeat: [raft.leadsTerm, raft.announcesCommit, raft.commitsAcknowledged],
   // It only rules out later terms, so its own term need not be synced.
   heartbeatResp: [raft.hasNoLaterTerm],
-  // A deposed leader may pass on the index that its successor has given it since the request.
-  readIndexResp: [raft.leaderIsConfirmed, raft.coversCommits],
+  readIndexResp: [raft.leadsTerm, raft.leaderIsConfirmed, raft.coversCommits],
   timeoutNow: [raft.leadsTerm],
   // A pre-vote binds nobody (thesis §9.6).
   preVote: [],
