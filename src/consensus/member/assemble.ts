@@ -27,7 +27,7 @@ import { Maintenance } from "./storage/maintenance.ts";
 import { MemberChanges } from "./writes/member-changes.ts";
 import { RaiseCheck } from "./membership/learner-limit.ts";
 import { Membership } from "./membership/membership.ts";
-import { MemberMetrics } from "./checks/metrics.ts";
+import type { MemberMetrics } from "./checks/metrics.ts";
 import type { MemberConfig, MemberOptions } from "./options.ts";
 import { Outbox } from "./writes/outbox.ts";
 import { PageCommitter } from "./storage/page-committer.ts";
@@ -212,8 +212,7 @@ export function assemble(options: MemberOptions): Parts {
 }
 
 function newContext(options: MemberOptions, tasks: Tasks, later: () => Parts): Context {
-  const { config, ids, ports } = options;
-  const metrics = options.metrics ?? new MemberMetrics();
+  const { config, ids, ports, metrics } = options;
   const { isStopped, spawn, every, stopProcess } = tasks;
   const history = new StateHistory(options.state, options.node.status().lastIndex);
   return {

@@ -99,9 +99,6 @@ export interface MemberOptions {
   readonly flush: () => void;
   /** A fatal error: the process must stop, and say why. */
   readonly onFatal: (error: unknown) => void;
-  /**
-   * The metrics to count in; by default new ones. The caller passes its own if the writer of the
-   * log, which exists before the member, counts in them too.
-   */
-  readonly metrics?: MemberMetrics;
+  /** The writer of the log, which exists before the member, counts in these too. */
+  readonly metrics: MemberMetrics;
 }
