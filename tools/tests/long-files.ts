@@ -122,9 +122,14 @@ const WITH_MUCH_WORK: readonly string[] = [
   "test/reliability/sim/copies/run.test.ts",
   "test/reliability/sim/damage/run.test.ts",
   "test/reliability/sim/features/run.test.ts",
+  "test/reliability/sim/member/damaged-log.test.ts",
   "test/reliability/sim/member/faults.test.ts",
   "test/reliability/sim/member/install.test.ts",
   "test/reliability/sim/member/power.test.ts",
+  "test/reliability/sim/scripted/damage.test.ts",
+  "test/reliability/sim/scripted/deposed-leaders.test.ts",
+  "test/reliability/sim/scripted/leases.test.ts",
+  "test/reliability/sim/scripted/long-reads.test.ts",
 ];
 
 export const LONG_FILES: ReadonlySet<string> = new Set([...WITH_PROGRAMS, ...WITH_MUCH_WORK]);

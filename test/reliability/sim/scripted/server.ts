@@ -46,6 +46,8 @@ export class Server implements Peer {
   inbox!: PeerInbox;
   memory!: ScriptedMemory;
   files!: DiskCalls;
+  /** The next start opens this disk. */
+  disk = newDisk();
   /** Flags for the next start of this server alone. They override those of the setup. */
   flags: readonly string[] = [];
   isAlive = false;
@@ -73,7 +75,6 @@ export class Server implements Peer {
   onFatal: (error: unknown) => void = (error) => assert.fail(error as Error);
   readonly #cluster: Cluster;
   readonly #random: Prng;
-  readonly #disk = newDisk();
   readonly #log: string[] = [];
   #server!: KvServer;
 
@@ -152,7 +153,7 @@ export class Server implements Peer {
     const { clock, sleep } = this.#cluster;
     const diskTime = { sleep, pass: () => {}, callMs: (line: string) => this.diskMs(line) };
     const calls = { time: diskTime, seed: 1, fault: undefined, onEnd: () => {}, isBrief: true };
-    this.files = new DiskCalls({ disk: this.#disk, ...calls });
+    this.files = new DiskCalls({ disk: this.disk, ...calls });
     const options = { ...this.#options(), ...(bootstrap && { bootstrap: async () => bootstrap }) };
     this.#server = await KvServer.open(DIR, options, {
       io: this.files,
@@ -170,6 +171,14 @@ export class Server implements Peer {
 
   async stop(): Promise<void> {
     await this.#server.stop(async () => {});
+    this.isAlive = false;
+  }
+
+  /** Ends the process at once. The disk loses all that was not synced. */
+  cutPower(): void {
+    this.disk = this.disk.afterPowerLoss(() => false);
+    this.files.end();
+    this.member.halt();
     this.isAlive = false;
   }
 
