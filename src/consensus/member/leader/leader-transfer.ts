@@ -19,7 +19,7 @@ const REMOVAL_WAIT_MS = { each: 1500, all: 3000 };
  * The longest round trip of a read, and the longest write to a disk, with which a hand-over fits
  * into that time. It takes three writes in a row: the successor's term, a vote, and a first entry.
  */
-const QUICK_MS = { read: 600, disk: 300 };
+const QUICK_MS = { read: 600, disk: 300, behindQuorum: 50 };
 
 /** A request that goes through the log and changes nothing, in etcd and in each release. */
 const LIST_ALARMS = encodeMessage(api.AlarmRequest, { action: api.ALARM_ACTION.GET });
@@ -129,17 +129,21 @@ export class LeaderTransfer {
     const until = time.now() + REMOVAL_WAIT_MS.all;
     const staying = state.members.list().filter((one) => !one.isLearner && one.id !== id);
     const untried = new Set(staying.map((one) => one.id));
-    let isQuick = false;
+    /** The commit index at which the disks have proved to be quick. */
+    let quickAt: number | undefined;
     while (time.now() < until && !isStopped()) {
       if (!leadership.isKnown && hasQuorum(this.#options)) {
         await time.sleep(tickMs / 10);
         continue;
       }
-      const [successor] = this.#successors([...untried], node.status().commit);
+      const [successor] = this.#successors([...untried], quickAt);
       if (leadership.leader !== id || successor === undefined) break;
-      if (!isQuick) {
-        isQuick = await this.#storesQuickly();
-        if (!isQuick) break;
+      if (quickAt === undefined) {
+        if (!(await this.#storesQuickly())) break;
+        quickAt = node.status().commit;
+        // A sound disk may end that write just after the quorum's, and must not count as lagging.
+        const dueAt = time.now() + QUICK_MS.behindQuorum;
+        while (node.log.stableIndex < quickAt && time.now() < dueAt) await time.sleep(1);
         // The leader and the best successor may have changed meanwhile.
         continue;
       }

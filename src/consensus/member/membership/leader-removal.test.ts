@@ -162,6 +162,20 @@ for (const slow of ["its own", "the other follower's"]) {
   );
 }
 
+for (const slow of [1, 2, 3]) {
+  testWith({ size: 5 })(
+    `a follower just behind the quorum takes the lead, and not the slow follower ${slow}`,
+    async ({ leader, followers, clock, sleep }) => {
+      await sleep(CONNECTED_MS);
+      followers[0]!.diskMs = () => 5;
+      followers[slow]!.diskMs = () => 2000;
+      const begun = clock.now;
+      await followers[0]!.call(RPC.Cluster.MemberRemove, { ID: leader.id });
+      assert.ok(clock.now - begun < 200, `${clock.now - begun} ms`);
+    },
+  );
+}
+
 /** Members by number, with the leader as 0. */
 const SLOW_DISKS = [
   { size: 2, slow: [0] },
