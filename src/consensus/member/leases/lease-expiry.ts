@@ -83,16 +83,18 @@ export class LeaseExpiry {
   }
 
   /**
-   * Proposes an entry that clears the lease's checkpoint, the remaining time that all members have
-   * stored for it. Resolves to undefined when the entry is applied, or else to its failure.
+   * Proposes an entry that clears the leases' checkpoints, the remaining times that all members
+   * have stored. Resolves to undefined when the entry is applied, or else to its failure.
    */
-  async clearCheckpoint(lease: Lease): Promise<Failure | undefined> {
+  async clearCheckpoint(...leases: Lease[]): Promise<Failure | undefined> {
     const { promise, resolve } = deferred<Failure | undefined>();
-    const cleared = this.#proposed.get(lease);
-    this.#checkpoint([{ ID: lease.id, remainingTTL: 0 }], resolve);
+    const proposed = new Map(leases.map((lease) => [lease, this.#proposed.get(lease)]));
+    const clearings = leases.map(({ id }) => ({ ID: id, remainingTTL: 0 }));
+    this.#checkpoint(clearings, resolve);
     const failure = await promise;
-    if (failure === undefined && this.#proposed.get(lease) === cleared)
-      this.#proposed.delete(lease);
+    for (const [lease, cleared] of failure === undefined ? proposed : []) {
+      if (this.#proposed.get(lease) === cleared) this.#proposed.delete(lease);
+    }
     return failure;
   }
 

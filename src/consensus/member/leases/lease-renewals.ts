@@ -178,14 +178,17 @@ export class LeaseRenewals {
 
   /**
    * Renews a batch as the leader. A lease that would have to wait for the log gets undefined
-   * instead of a TTL, because waiting would hold up the leases of other clients.
+   * instead of a TTL, because waiting would hold up the leases of other clients. One entry clears
+   * their checkpoints meanwhile, so that they do not need one each.
    */
   #renewBatchHere(ids: readonly bigint[]): Promise<PeerTtls | Failure> {
-    const renew = (id: bigint): number | undefined => {
-      const lease = this.#options.state.lessor.get(id);
-      return lease === undefined ? 0 : this.#renewWithoutLog(lease);
-    };
-    return this.#asLeader(() => ids.map(renew));
+    const { state, leaseExpiry } = this.#options;
+    return this.#asLeader(() => {
+      const leases = ids.map((id) => state.lessor.get(id));
+      const waiting = leases.flatMap((one) => (one && leaseExpiry.hasCheckpoint(one) ? one : []));
+      if (waiting.length > 1) void leaseExpiry.clearCheckpoint(...waiting);
+      return leases.map((lease) => (lease === undefined ? 0 : this.#renewWithoutLog(lease)));
+    });
   }
 
   #renewHere(id: bigint): Promise<number | Failure> {

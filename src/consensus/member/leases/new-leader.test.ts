@@ -130,3 +130,29 @@ checkpointTest("a checkpoint outlasts any number of leaders (etcd #17132)", asyn
     assert.ok((await secondsLeft(leader)) <= 105);
   }
 });
+
+testWith({ size: 3, flags: ["--feature-gates=LeaseCheckpoint=true"] })(
+  "the renewals of one stream clear their checkpoints together, and hold up no other stream",
+  async (cluster) => {
+    const { leader, follower, servers, sleep, until } = cluster;
+    const ids = Array.from({ length: 200 }, (_, i) => BigInt(i + 2));
+    await Promise.all(ids.map((id) => leader.call(LeaseGrant, { ID: id, TTL: 600 })));
+    // After a restart, each long lease counts as having a checkpoint.
+    await sleep(500);
+    await follower.stop();
+    await follower.start();
+    await leader.member.moveLeader(follower.id);
+    await leader.call(LeaseGrant, { ID, TTL: 5 });
+    for (const server of servers) server.diskMs = () => 100;
+    const before = follower.member.committedIndex;
+    const many = leader.open(RPC.Lease.LeaseKeepAlive);
+    const other = leader.open(RPC.Lease.LeaseKeepAlive);
+    for (const id of [...ids, ID]) many.write({ ID: id });
+    other.write({ ID });
+    await sleep(50);
+    assert.deepEqual([many.sent.length, other.sent.length], [0, 1]);
+    await until(() => many.sent.length > ids.length);
+    assert.equal(many.answers.at(-1)!.TTL, 5);
+    assert.ok(follower.member.committedIndex - before <= 2);
+  },
+);

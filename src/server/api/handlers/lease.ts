@@ -183,7 +183,11 @@ export function keepAlive(context: HandlerContext, call: ServerCall): void {
         span: call.hooks.span?.child("lease_renew", { id }),
       }));
       const answered = await renewTogether(context, call, renewals);
-      await renewSingly(context, call, renewals.slice(answered));
+      await renewSingly(context, call, renewals.slice(answered, answered + 1));
+      // If that one has waited for the log, the checkpoints of the others are cleared by now.
+      const rest = renewals.slice(answered + 1);
+      if (rest.length === 0 || !call.isOpen) continue;
+      await renewSingly(context, call, rest.slice(await renewTogether(context, call, rest)));
     }
     renewing = undefined;
   };
