@@ -27,6 +27,7 @@ import { findPlants } from "../planted/planted.ts";
 import { drawProgressPlan, drawTimedDamagePlan } from "../progress/plan.ts";
 import { spread } from "./processes.ts";
 import { run } from "./run.ts";
+import { usualDrawerOf } from "./seeds.ts";
 import { readable, shrink } from "./shrink.ts";
 
 const { values, positionals } = parseArgs({
@@ -97,10 +98,7 @@ function drawerOf(seed: number, kinds: readonly string[] | undefined): typeof dr
   if (values.progress) return values.damage ? drawTimedDamagePlan : drawProgressPlan;
   if (values.damage || kinds?.some(isDamage)) return drawDamagePlan;
   if (kinds !== undefined) return drawPlan;
-  if (seed % 10 === 9) return drawListedPlan;
-  if (seed % 10 === 7) return drawChurnPlan;
-  if (seed % 15 === 10) return drawTimedDamagePlan;
-  return seed % 5 === 0 ? drawProgressPlan : seed % 5 === 3 ? drawDamagePlan : drawPlan;
+  return usualDrawerOf(seed);
 }
 
 /** Runs a plan and prints the result. */

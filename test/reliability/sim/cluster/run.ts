@@ -10,6 +10,9 @@ import { repack } from "../features/repacking.ts";
 import { writeBacklog } from "../features/backlog.ts";
 import { spreadMachines } from "../features/distance.ts";
 import { FullShare } from "../features/full-share.ts";
+import { raceCheckpoints } from "../features/checkpoints.ts";
+import { hasFeature } from "../features/plan.ts";
+import { FullQuota } from "../features/quota.ts";
 import { Policy } from "../features/policy.ts";
 import { Schema } from "../features/schema.ts";
 import { pressMemory } from "../features/shares.ts";
@@ -139,7 +142,10 @@ class Run {
     const policy = new Policy(cluster, load);
     const schema = new Schema(cluster, load);
     const fullShare = new FullShare(cluster, load, users);
+    const quota = hasFeature(this.#plan, "quota") ? new FullQuota(cluster, load, users) : undefined;
     const features = Promise.all([
+      quota?.run(),
+      hasFeature(this.#plan, "checkpoints") && raceCheckpoints(cluster, load, operator),
       this.#plan.hasPolicy && policy.set(),
       this.#plan.hasShares && pressMemory({ cluster, users, random, isOver }),
       this.#plan.hasBacklog && writeBacklog(cluster, load, random),
@@ -159,6 +165,7 @@ class Run {
     await features;
     // A last put may wait for seconds, and would change what the checks below count.
     await Promise.all(clients);
+    await quota?.finish();
     await this.#compare();
     // The bounds of the remaining checks are those of one site.
     cluster.network.distancesMs.clear();
