@@ -66,7 +66,8 @@ function consensusFlags(plan: Plan, own: Own): Flags {
 
 /** Only below version 3.6 does `LeaseCheckpointPersist` decide whether checkpoints are stored. */
 function isOldCluster(plan: Plan): boolean {
-  return hasFeature(plan, "checkpoints") && plan.seed % 4 === 0;
+  const hasOneLearner = !plan.hasRoles && !plan.hasChurn;
+  return hasFeature(plan, "checkpoints") && hasOneLearner && plan.seed % 4 === 0;
 }
 
 function storageFlags(plan: Plan, own: Own): Flags {
