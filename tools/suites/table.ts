@@ -63,7 +63,7 @@ export const SUITES: Groups = {
     ["sim-backup", "sim/backup/main.ts", 7, "", "a simulated backup in a failing store"],
     ["sim-members", "sim/members-file/main.ts", 2, "", "simulated clusters that follow a list"],
     ["robustness", "robustness/main.ts", 18, "etcd, curl", "etcd's own tests, with failpoints"],
-    ["explore", "explore/main.ts", 4, "", "every order of a few faults in small clusters"],
+    ["explore", "explore/main.ts", 5, "", "every order of a few faults in small clusters"],
     ["unreached", "unreached/main.ts", 7, "", "branches of the core that no simulation runs"],
     ["crash", "crash/main.ts", 10, "", "kill -9 under load"],
     ["power", "power/main.ts", 20, "root", "1,000 power cuts on ext4, xfs and btrfs"],
