@@ -21,7 +21,6 @@ import type { Elections } from "./leader/elections.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import { withOrder } from "./leader/pre-vote-order.ts";
 import { withTime } from "./leases/lease-time.ts";
-import { Regrants } from "./leases/regrants.ts";
 import type { LogWriter } from "./writes/log-writer.ts";
 import type { ChangeWaiter, MemberChanges } from "./writes/member-changes.ts";
 import type { Outbox } from "./writes/outbox.ts";
@@ -281,11 +280,7 @@ export class RaftLoop {
     if (!this.#proposals.hasGathered || (this.#log.isWriting && !this.#mayOvertake)) return;
     this.#offers++;
     this.#mayOvertake = false;
-    this.#proposals.offer(
-      position,
-      (datas) => this.#node.propose(datas),
-      () => new Regrants(this.#node.log, this.#options.state.appliedIndex),
-    );
+    this.#proposals.offer(position, (datas) => this.#node.propose(datas));
   }
 
   /**

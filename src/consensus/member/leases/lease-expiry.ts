@@ -106,26 +106,20 @@ export class LeaseExpiry {
       isRefused = true;
       this.#warn(id, failure);
     };
-    for (const lease of this.#lessor.takeExpired(
+    for (const { id } of this.#lessor.takeExpired(
       time.now(),
       REVOKES_MAX - this.#revokes,
       retryMs,
     )) {
-      const { id } = lease;
       this.#revokes++;
       propose(REQUEST.leaseRevoke, encodeMessage(api.LeaseRevokeRequest, { ID: id }), {
         settle: ({ error }) => this.#revokeDone(error === undefined),
         fail: (failure) => fail(id, failure),
-        isOutdated: (regranted) => this.#isReplaced(lease, regranted),
       });
       // The proposal was refused at once, so the rest would be too. `takeExpired` returns all these
       // leases again after `retryMs`.
       if (isRefused) return;
     }
-  }
-
-  #isReplaced(lease: Lease, regranted: ReadonlySet<bigint>): boolean {
-    return regranted.has(lease.id) || this.#lessor.get(lease.id) !== lease;
   }
 
   #revokeDone(isGone: boolean): void {
@@ -157,13 +151,9 @@ export class LeaseExpiry {
     done: (failure: Failure | undefined) => void,
   ): void {
     const request = encodeMessage(api.LeaseCheckpointRequest, { checkpoints });
-    const limited = checkpoints.flatMap(({ ID, remainingTTL }) =>
-      remainingTTL > 0 ? this.#lessor.get(ID)! : [],
-    );
     this.#options.propose(REQUEST.leaseCheckpoint, request, {
       settle: () => done(undefined),
       fail: done,
-      isOutdated: (regranted) => limited.some((lease) => this.#isReplaced(lease, regranted)),
     });
   }
 }

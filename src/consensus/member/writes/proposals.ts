@@ -10,7 +10,6 @@ import {
 import type { Applied } from "../../../state/apply/index.ts";
 import type { Refusal } from "../../raft/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
-import type { Regrants } from "../leases/regrants.ts";
 
 /** Waits for the result of a proposal. Either `settle` or `fail` is called, once. */
 export interface ProposalWaiter {
@@ -25,8 +24,6 @@ export interface ProposalWaiter {
   fail(failure: Failure): void;
   /** Whether the caller has stopped waiting, so that its request need not be proposed. */
   hasLeft?(): boolean | undefined;
-  /** Whether a leader's request would hit another lease than it means, see `Regrants`. */
-  isOutdated?(regranted: ReadonlySet<bigint>): boolean;
   /** Called before `settle` or `fail` if the request took longer than `slowMs`. */
   wasSlow?(ms: number, outcome: Outcome | undefined): void;
 }
@@ -179,22 +176,15 @@ export class Proposals {
   offer(
     { term, leads }: { readonly term: number; readonly leads: boolean },
     propose: (datas: Uint8Array[]) => Refusal | undefined,
-    findRegrants?: () => Regrants,
   ): void {
     const ledTerm = leads ? term : undefined;
     const onlyShort = !leads && this.#pendingBytes - this.#gatheredBytes >= FORWARDED_BYTES_MAX;
     const taken = this.#take({ onlyShort });
     const datas: Uint8Array[] = [];
-    const regrants = taken.some(({ waiter }) => waiter?.isOutdated) ? findRegrants?.() : undefined;
     for (const pending of taken) {
-      const { inTerm, waiter, data } = pending;
+      const { inTerm } = pending;
       if (inTerm !== undefined && inTerm !== ledTerm) this.#fail(pending, fail("notLeader"));
-      else if (regrants && waiter?.isOutdated?.(regrants.ids))
-        this.#fail(pending, fail("leaseNotFound"));
-      else if (data !== undefined) {
-        datas.push(data);
-        regrants?.add(data);
-      }
+      else if (pending.data !== undefined) datas.push(pending.data);
       pending.data = undefined;
       pending.term = term;
     }
