@@ -182,10 +182,12 @@ export class LeaseRenewals {
    * their checkpoints meanwhile, so that they do not need one each.
    */
   #renewBatchHere(ids: readonly bigint[]): Promise<PeerTtls | Failure> {
-    const { state, leaseExpiry } = this.#options;
+    const { state, leaseExpiry, time } = this.#options;
+    const needsClearing = (lease: Lease): boolean =>
+      leaseExpiry.hasCheckpoint(lease) && !state.lessor.isExpired(lease, time.now());
     return this.#asLeader(() => {
       const leases = ids.map((id) => state.lessor.get(id));
-      const waiting = leases.flatMap((one) => (one && leaseExpiry.hasCheckpoint(one) ? one : []));
+      const waiting = leases.filter((lease) => lease !== undefined).filter(needsClearing);
       if (waiting.length > 1) void leaseExpiry.clearCheckpoint(...waiting);
       return leases.map((lease) => (lease === undefined ? 0 : this.#renewWithoutLog(lease)));
     });

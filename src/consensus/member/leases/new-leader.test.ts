@@ -156,3 +156,17 @@ testWith({ size: 3, flags: ["--feature-gates=LeaseCheckpoint=true"] })(
     assert.ok(follower.member.committedIndex - before <= 2);
   },
 );
+
+testWith({ size: 1, flags: ["--feature-gates=LeaseCheckpoint=true"] })(
+  "renewals that come too late leave the checkpoints, by which a new leader would end the leases",
+  async ({ leader, sleep, until }) => {
+    const { renewals, state } = leader.member;
+    await Promise.all([1n, 2n].map((id) => leader.call(LeaseGrant, { ID: id, TTL: 305 })));
+    const lease = state.lessor.get(2n)!;
+    await sleep(304_000);
+    await until(() => state.lessor.isExpired(lease, leader.time.now()));
+    assert.deepEqual(await renewals.renewTogether([1n, 2n]), []);
+    await until(() => !hasLease(leader));
+    assert.ok(lease.remainingSeconds > 0);
+  },
+);
