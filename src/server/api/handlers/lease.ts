@@ -48,16 +48,18 @@ export function revoke(context: HandlerContext, bytes: Uint8Array, call: UnaryCa
 export function timeToLive(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const { ID, keys } = decodeMessage(api.LeaseTimeToLiveRequest, bytes);
   const { member } = context;
-  if (!member.leadership.isOwn) {
+  const askLeader = (): void => {
     const asked = member.renewals.timeToLive(ID, keys).then((lease) => {
       if ("code" in lease) call.fail(lease);
       else replyTimeToLive(context, call, ID, lease);
     });
     member.spawn(asked);
-    return;
-  }
+  };
+  if (!member.leadership.isOwn) return askLeader();
   context.linearizable(call, () => {
     const { lessor } = context.state;
+    // A read outlasts an election, and only the leader knows when a lease expires.
+    if (!lessor.isPrimary) return askLeader();
     const now = member.now();
     const lease = lessor.get(ID);
     const gone = lease === undefined;

@@ -105,3 +105,20 @@ serverTest(
     assert.equal(leader.member.state.lessor.attachedCount, 0);
   },
 );
+
+clusterTest(
+  "a leader that is deposed during the call tells a lease's true time",
+  async (cluster) => {
+    const { leader, followers, network, sleep, until } = cluster;
+    await leader.call(LeaseGrant, { ID, TTL: 10 });
+    cluster.isolate(leader);
+    const asked = leader.call(RPC.Lease.LeaseTimeToLive, { ID });
+    for (const { inbox } of followers) inbox.reportGone(leader.id);
+    await until(() => followers.some(({ member }) => member.leadership.isEstablished));
+    await sleep(4000);
+    network.mendAll();
+    const { TTL } = await asked;
+    const later = await followers[0]!.call(RPC.Lease.LeaseTimeToLive, { ID });
+    assert.ok(TTL <= later.TTL + 1, `told ${TTL} s of ${later.TTL}`);
+  },
+);
