@@ -95,6 +95,14 @@ export const expiredIsGone = rule<Answer>(GONE, (answer) => {
   return TTL >= 0 || mayBeGone(ID, answer);
 });
 
+export const revokedIsGone = rule<Answer>(
+  "a lease has no time left once its revoke is applied anywhere (etcd: leaseTimeToLive)",
+  ({ response, leases, askedAt }) => {
+    const { ID, TTL } = decodeMessage(api.LeaseTimeToLiveResponse, response);
+    return TTL < 0 || (leases.get(ID)?.endedAt ?? -Infinity) >= askedAt;
+  },
+);
+
 /** A grant may have been refused when it was applied, so only one with a promise counts. */
 function mayBeGone(id: bigint, { leases, askedAt }: Answer): boolean {
   const lease = leases.get(id);

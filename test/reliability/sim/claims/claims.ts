@@ -19,7 +19,7 @@ import { type LeaseFacts, Leases } from "./leases.ts";
 import type { Actor } from "./raft-rules.ts";
 import type { Check } from "./rule.ts";
 import type { StoredLog } from "./stored-log.ts";
-import { ANSWERS, MESSAGES, STEPS } from "./table.ts";
+import { ANSWERS, MESSAGES, OF_OWN_DISK, STEPS } from "./table.ts";
 
 const ROWS = new Map(
   Object.entries(MESSAGES).map(([kind, rules]) => [
@@ -38,6 +38,8 @@ export interface ClaimsOptions {
   /** The highest rate of any machine's clock. */
   readonly fastest: number;
   readonly say: (violation: string) => void;
+  /** Whether disks may have gone back. Then only `OF_OWN_DISK` still holds. */
+  readonly mayDisagree: () => boolean;
 }
 
 /** Where a member runs. `present` is the simulated time there, see `MachineClock`. */
@@ -114,8 +116,10 @@ export class Claims {
 
   #checkOf(name: string): Check {
     return (rules, event, what) => {
-      for (const { says, holds } of rules) {
-        if (!holds(event)) this.#options.say(`${name} ${what()}, but ${says}`);
+      const { say, mayDisagree } = this.#options;
+      for (const rule of rules) {
+        if (mayDisagree() && !OF_OWN_DISK.has(rule)) continue;
+        if (!rule.holds(event)) say(`${name} ${what()}, but ${rule.says}`);
       }
     };
   }
@@ -144,6 +148,7 @@ export class Claims {
     const what = (): string => `commits entry ${entry.term}/${index}`;
     check(leads ? STEPS.commit : STEPS.learnCommit, { ...one, entry }, what);
     this.#facts.commits(member, index);
+    if (leads) this.#facts.term(term).committed = index;
   }
 
   #observeEntries(one: Observed): void {

@@ -18,6 +18,8 @@ export interface Moment {
 export class Term {
   /** One life of a member. */
   leader: Member | undefined;
+  /** The highest index that the leader itself has committed. */
+  committed = 0;
   /** The last entry that each candidate has named. */
   readonly campaigns = new Map<bigint, EntryId>();
   readonly votes = new Map<bigint, bigint>();

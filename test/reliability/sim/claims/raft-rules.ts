@@ -118,6 +118,14 @@ export const commitsAcknowledged = rule<Sent>(
   ({ facts, m }) => m.commit <= (facts.term(m.term).acknowledged.get(m.to) ?? 0),
 );
 
+export const successorIsUpToDate = rule<Sent>(
+  "the lead is handed only to a member that has acknowledged all that was sent (thesis §3.10)",
+  ({ facts, m }) => {
+    const { offered, acknowledged } = facts.term(m.term);
+    return [...offered.keys()].every((index) => index <= (acknowledged.get(m.to) ?? 0));
+  },
+);
+
 export const snapshotIsCommitted = rule<Sent>(
   "a snapshot ends at a committed entry of its sender's term or an earlier one (thesis §5.1)",
   ({ facts, m }) => facts.isCommitted(m.snapshot!.meta) && m.snapshot!.meta.term <= m.term,
@@ -176,8 +184,8 @@ export const coversCommits = rule<Sent>(
   "a read index covers all that its term and earlier ones had committed at the request " +
     "(thesis §6.4)",
   ({ facts, m }) =>
-    facts.lastCommitted.term > m.term ||
-    (m.index >= facts.askedAt(m).committed && facts.isCommitted({ index: m.index, term: m.term })),
+    facts.isCommitted({ index: m.index, term: m.term }) &&
+    m.index >= Math.min(facts.askedAt(m).committed, facts.term(m.term).committed),
 );
 
 export const readIsConfirmed = rule<OfRead>(

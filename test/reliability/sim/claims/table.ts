@@ -27,7 +27,7 @@ export const MESSAGES: Record<keyof typeof MESSAGE_TYPE, readonly Rule<raft.Sent
   // It only rules out later terms, so its own term need not be synced.
   heartbeatResp: [raft.hasNoLaterTerm],
   readIndexResp: [raft.leadsTerm, raft.leaderIsConfirmed, raft.coversCommits],
-  timeoutNow: [raft.leadsTerm],
+  timeoutNow: [raft.leadsTerm, raft.successorIsUpToDate],
   // A pre-vote binds nobody (thesis §9.6).
   preVote: [],
   preVoteResp: [],
@@ -93,6 +93,15 @@ export const WRITES = {
   unlink: [write.keepsNeededSegments, write.keepsSnapshotFiles],
 } as const;
 
+/** These compare a member only with its own disk, so they hold even after a disk has gone back. */
+export const OF_OWN_DISK: ReadonlySet<Rule<never>> = new Set([
+  raft.termIsSynced,
+  raft.ownVoteIsSynced,
+  raft.voteIsSynced,
+  raft.startsFromSyncedLog,
+  ...Object.values(WRITES).flat(),
+]);
+
 const { applied, changeIsApplied, isRead, revisionIsCommitted } = answer;
 
 /** Answers to clients, by the paths of their methods. */
@@ -108,7 +117,7 @@ export const ANSWERS: Readonly<Record<string, readonly Rule<answer.Answer>[]>> =
   "/etcdserverpb.Lease/LeaseGrant": [applied("leaseGrant")],
   "/etcdserverpb.Lease/LeaseRevoke": [applied("leaseRevoke", "bytes")],
   "/etcdserverpb.Lease/LeaseKeepAlive": [answer.unrenewedIsGone],
-  "/etcdserverpb.Lease/LeaseTimeToLive": [answer.expiredIsGone],
+  "/etcdserverpb.Lease/LeaseTimeToLive": [answer.expiredIsGone, answer.revokedIsGone],
 
   "/etcdserverpb.Cluster/MemberList": [answer.listIsRead],
   "/etcdserverpb.Cluster/MemberAdd": [changeIsApplied],

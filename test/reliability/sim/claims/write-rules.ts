@@ -41,7 +41,7 @@ export const cutsOnlyConflicts = rule<OfEntry>(
 );
 
 export const commitsEarlierChange = rule<OfEntry>(
-  "a log has at most one change of the members beyond its commit index (thesis §4.1)",
+  "a log has at most one change of the members beyond its commit index (wal/changes.ts)",
   ({ written, entry }) =>
     !isChange(entry) || !written.uncommittedBefore(entry.index).some(isChange),
 );

@@ -34,7 +34,7 @@ export class Cluster {
   /** Takes each report of damage, see `LifeOptions.damaged`. */
   onDamage: (machine: Machine, damage: Damage | undefined) => void = () => {};
   readonly plan: Plan;
-  /** Set once disks may go back. From then on, `agreement` and `claims` report nothing. */
+  /** Set once disks may go back. From then on, no check compares the members. */
   mayDisagree = false;
 
   constructor(plan: Plan) {
@@ -48,7 +48,13 @@ export class Cluster {
     };
     this.agreement = new Agreement({ ...checks, founders: plan.machines });
     const fastest = plan.faults.some(({ kind }) => kind === "drift") ? FASTEST : 1;
-    this.claims = new Claims({ ...checks, agreement: this.agreement, fastest });
+    this.claims = new Claims({
+      now: checks.now,
+      say: (violation) => this.violate(violation),
+      mayDisagree: () => this.mayDisagree,
+      agreement: this.agreement,
+      fastest,
+    });
     const Kind = isListed(plan) ? ListedMachine : Machine;
     for (let number = 1; number <= plan.machines + plan.spares; number++) {
       const isSpare = number > plan.machines;
