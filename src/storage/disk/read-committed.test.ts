@@ -97,3 +97,11 @@ test("a reader ends at a damaged entry, and fails at a segment that was removed 
   assert.deepEqual(await read(wal, 1), []);
   await wal.close();
 });
+
+test("a reader ends at a gap between the entries", async () => {
+  const wal = await newWal("gap");
+  await save(wal, [entry(1), entry(2)], 1);
+  await save(wal, [entry(4)], 4);
+  assert.deepEqual(await read(wal, 1), [entry(1)]);
+  await wal.close();
+});

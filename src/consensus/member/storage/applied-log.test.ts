@@ -21,3 +21,16 @@ test("an entry that cannot be read for a minute counts as gone", async () => {
   now += 1000;
   assert.equal((await read(2)).done, true);
 });
+
+test("the end stays behind entries that are applied before the log has them", () => {
+  const state = { appliedIndex: 5, store: { currentRevision: 3 } };
+  const storage = { lastIndex: 5 };
+  const log = new AppliedLog({ state, storage } as unknown as AppliedLogOptions);
+  log.applied();
+  [state.appliedIndex, state.store.currentRevision] = [6, 4];
+  log.applied();
+  assert.deepEqual(log.end, { index: 5, revision: 3 });
+  storage.lastIndex = 6;
+  log.applied();
+  assert.deepEqual(log.end, { index: 6, revision: 4 });
+});

@@ -66,3 +66,19 @@ serverTest("a closed image keeps its pages until the read under way ends", async
   await assert.rejects(reading, /closed during a read/);
   assert.equal(db.pins, 0);
 });
+
+serverTest("a read of parts of pages checks the whole pages", async ({ leader }) => {
+  const { db } = leader.member;
+  await leader.member.committed();
+  const file = Uint8Array.from({ length: 4 * db.pageSize }, (_, at) => at % 251);
+  const checked: number[] = [];
+  const filter = (first: number, { length }: Uint8Array): void => void checked.push(first, length);
+  const read = async (at: number, into: Uint8Array): Promise<void> =>
+    into.set(file.subarray(at, at + into.length));
+  const holder = new PinnedImage({ ...db.pin(), filter }, { read, close: () => {} }).hold();
+  const [offset, part] = [3 * db.pageSize - 4, new Uint8Array(10)];
+  await holder.read(offset, part);
+  holder.close();
+  assert.deepEqual(part, file.subarray(offset, offset + part.length));
+  assert.deepEqual(checked, [2, 2 * db.pageSize]);
+});
