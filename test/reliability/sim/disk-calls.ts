@@ -4,6 +4,7 @@ import type { FileIo } from "../../../src/storage/disk/index.ts";
 import { systemError } from "../../../src/storage/disk/memory-files.ts";
 import { checkCommit, isCommit } from "./commit-check.ts";
 import { type Disk, type DiskChange, SimFile, type Unsynced } from "./disk.ts";
+import { DiskRaces } from "./disk-races.ts";
 
 /** The clock that file calls need. */
 export interface DiskTime {
@@ -63,6 +64,8 @@ interface OpenFile {
 interface Begun<T> {
   readonly value: T;
   readonly end?: () => void;
+  /** Called when the call returns to the process, even with an error. */
+  readonly returns?: (() => void) | undefined;
   /** The descriptor that reports failed syncs to this call. */
   readonly opened?: OpenFile;
 }
@@ -95,6 +98,7 @@ export class DiskCalls implements FileIo {
   readonly #open = new Map<number, OpenFile>();
   /** Functions that complete the calls under way. */
   readonly #ends = new Set<() => void>();
+  readonly #races = new DiskRaces((error) => this.#report(error));
   #nextFd = 3;
   /** Number of calls that counted for the fault, and whether the fault has happened. */
   #counted = 0;
@@ -169,6 +173,7 @@ export class DiskCalls implements FileIo {
 
   close(fd: number): Promise<void> {
     return this.#call("close", this.#opened(fd).path, () => {
+      this.#races.closes(fd);
       this.#open.delete(fd);
       return DONE;
     });
@@ -205,16 +210,17 @@ export class DiskCalls implements FileIo {
       const commits = isCommit(file, path, position, part);
       const change = { kind: "bytes", file, position, bytes: part } as const;
       const unsynced = this.#change(change, () => file.write(part, position));
-      const value = part.length;
+      const returns = this.#races.begins({ ...change, fd, path, cells: unsynced.cells.slice(1) });
+      const begun = { value: part.length, returns };
       if (commits) this.#check(() => checkCommit(file, position));
-      return isSynced ? { value, opened, end: () => this.#sync(file, unsynced) } : { value };
+      return isSynced ? { ...begun, opened, end: () => this.#sync(file, unsynced) } : begun;
     };
     const half = bytes.subarray(0, bytes.length >>> 1);
     const fail = () => {
       // A failed write reaches the memory of the system, but not the disk.
-      const { value } = begin(isSynced ? bytes : half);
+      const { value, returns } = begin(isSynced ? bytes : half);
       if (isSynced) this.#failSync(opened);
-      return { value };
+      return { value, returns };
     };
     return ["write", what, () => begin(bytes), { EIO: fail, short: () => begin(half) }];
   }
@@ -232,7 +238,7 @@ export class DiskCalls implements FileIo {
   #beginSync(opened: OpenFile): Begun<void> {
     const { path, file } = opened;
     if (file !== undefined) {
-      const unsynced = file.unsynced();
+      const unsynced = this.#races.finished(file);
       return { value: undefined, opened, end: () => this.#sync(file, unsynced) };
     }
     const changes = this.#disk.unsyncedNames(path);
@@ -266,9 +272,13 @@ export class DiskCalls implements FileIo {
     try {
       check();
     } catch (error) {
-      if (this.#time.onUncaught === undefined) void Promise.reject(error);
-      else this.#time.onUncaught(error);
+      this.#report(error);
     }
+  }
+
+  #report(error: unknown): void {
+    if (this.#time.onUncaught === undefined) void Promise.reject(error);
+    else this.#time.onUncaught(error);
   }
 
   #failSync(opened: OpenFile): void {
@@ -277,9 +287,11 @@ export class DiskCalls implements FileIo {
   }
 
   truncate(fd: number, length: number): Promise<void> {
-    return this.#call("truncate", `${this.#opened(fd).path} ${length}`, () => {
-      this.#truncate(this.#file(fd), length);
-      return DONE;
+    const { path } = this.#opened(fd);
+    return this.#call("truncate", `${path} ${length}`, () => {
+      const file = this.#file(fd);
+      this.#truncate(file, length);
+      return { ...DONE, returns: this.#races.begins({ fd, path, file, position: length }) };
     });
   }
 
@@ -352,6 +364,7 @@ export class DiskCalls implements FileIo {
   }
 
   #end<T>({ name, what, begun, error }: PendingCall<T>): T {
+    begun?.returns?.();
     if (begun?.end !== undefined) this.#ends.delete(begun.end);
     if (begun === undefined || error !== undefined) {
       throw systemError(error ?? "EIO", name, what);

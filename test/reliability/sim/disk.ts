@@ -147,6 +147,7 @@ export class SimFile {
     return true;
   }
 
+  /** The first of the returned cells is the size; the others are sectors. */
   write(bytes: Uint8Array, position: number): Unsynced {
     if (this.misplaced !== undefined && this.misplaced.after-- === 0) {
       const { to } = this.misplaced;

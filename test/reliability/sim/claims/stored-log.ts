@@ -37,7 +37,7 @@ export class StoredLog {
   hardState: HardState = { term: 0, vote: 0n, commit: 0 };
   snapshot: EntryId = { index: 0, term: 0 };
   events: LogEvents | undefined;
-  readonly #disk: Disk;
+  readonly disk: Disk;
   readonly #view: View;
   /** By index. Those of removed segments, and those that a leader's snapshot skips, are missing. */
   readonly #entries: (EntryHead | undefined)[] = [];
@@ -46,7 +46,7 @@ export class StoredLog {
   #cursor: Cursor | undefined;
 
   constructor(disk: Disk, view: View) {
-    this.#disk = disk;
+    this.disk = disk;
     this.#view = view;
     this.readOn();
   }
@@ -74,7 +74,7 @@ export class StoredLog {
 
   /** The newest segments that follow each other without a gap, oldest first. */
   segments(): (Omit<SegmentName, "file"> & { readonly content: SimFile })[] {
-    const files = this.#disk.filesIn(DIR.wal, this.#view);
+    const files = this.disk.filesIn(DIR.wal, this.#view);
     const all = segmentsOf([...files.keys()]);
     const first = all.findLastIndex(({ sequence }, i) => all[i - 1]?.sequence !== sequence - 1);
     return all

@@ -3,6 +3,7 @@
  * moment at which it begins, so what takes the other thing's place must be synced before that.
  */
 import { basename } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { equalBytes } from "../../../../src/common/base/index.ts";
 import type { EntryId } from "../../../../src/consensus/raft/types.ts";
 import { snapDatabaseName, snapFileName } from "../../../../src/storage/wal/index.ts";
@@ -13,7 +14,7 @@ import { type Disk, type SimFile, VIEWS } from "../disk.ts";
 import { FOUNDING_TERM } from "./facts.ts";
 import { rule } from "./rule.ts";
 import { newestCommit, type StoredCommit } from "./stored-database.ts";
-import type { EntryHead, StoredLog } from "./stored-log.ts";
+import { type EntryHead, StoredLog } from "./stored-log.ts";
 
 /** A disk, and both views of its WAL. */
 export interface Stored {
@@ -132,6 +133,20 @@ export const keepsSnapshotFiles = rule<OfName>(
   ({ disk, synced, written, file }) => {
     const left = new Map([...disk.filesIn(DIR.snap, "synced")].filter(([, one]) => one !== file));
     return restores(left, synced.snapshot) && restores(left, written.snapshot);
+  },
+);
+
+export const startsFromSyncedFiles = rule<Pick<Stored, "synced">>(
+  "a start syncs the log and the commit that it has found, since a process that died may not have",
+  ({ synced }) => {
+    const { disk } = synced;
+    const { last, hardState } = new StoredLog(disk, "written");
+    const file = disk.file(`${DIR.snap}/db`);
+    return (
+      isDeepStrictEqual([last, hardState], [synced.last, synced.hardState]) &&
+      disk.filesIn(DIR.snap, "synced").get("db") === file &&
+      (file.isDamaged || newestCommit(file, "synced") === newestCommit(file, "written"))
+    );
   },
 );
 

@@ -47,17 +47,28 @@ export async function examine(options: {
 }
 
 /** Checks that the state in memory equals that of the model. */
-export function check({ member }: Life, ledger: Ledger): void {
-  const { state } = member;
+export function check(life: Life, ledger: Ledger): void {
+  const { state } = life.member;
   ledger.settle();
   const { model } = ledger;
   assert.equal(state.appliedIndex, ledger.lastIndex, "entries were applied once and are gone");
   assert.equal(state.store.currentRevision, model.revision);
   assert.equal(Math.max(0, state.store.compactedRevision), model.compacted);
+  checkHistory(life, ledger);
+  checkPairs(life, ledger);
+}
+
+export function checkHistory({ member: { state } }: Life, ledger: Ledger): void {
+  ledger.settle();
   assert.deepEqual(
     withBlockingReads(() => changesOf(state)),
-    model.history,
+    ledger.model.history,
   );
+}
+
+export function checkPairs({ member: { state } }: Life, ledger: Ledger): void {
+  ledger.settle();
+  const { model } = ledger;
   const pairs = withBlockingReads(() => pairsOf(state));
   assert.deepEqual(pairs, new Map([...model.pairs].toSorted(byName)));
   assert.deepEqual(leasesOf(state, pairs), new Map([...model.leases].toSorted(byName)));

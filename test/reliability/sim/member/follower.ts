@@ -162,14 +162,18 @@ export function contentOf({ state }: Member): { keys: string[]; hash: number } {
 export async function follow(options: {
   readonly disk: Disk;
   readonly seed: number;
+  /** Another seed for the durations of file calls. */
+  readonly timing?: number;
+  /** Called when the member is open, before it starts. */
+  readonly opened?: () => void;
   readonly fault?: Fault;
   readonly promises?: Promises;
   readonly onRestored?: () => void;
   readonly work: (follower: Follower) => Promise<void>;
 }): Promise<DiskCalls> {
   const { disk, seed, fault, work, promises = { acknowledged: 0, puts: 0 } } = options;
-  const time = new SimTime(seed);
   const ended = deferred<unknown>();
+  const time = new SimTime(options.timing ?? seed, ended.reject);
   const io = new DiskCalls({ disk, time, seed, fault, onEnd: () => ended.resolve(undefined) });
   const live = async () => {
     let inbox: PeerInbox | undefined;
@@ -198,6 +202,7 @@ export async function follow(options: {
         reads: randomReads(seed),
       },
     );
+    options.opened?.();
     member.start();
     await work(new Follower(member, inbox!, time, promises));
     await member.stop();

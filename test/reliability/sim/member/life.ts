@@ -106,11 +106,13 @@ export async function live(options: {
   ledger: Ledger;
   seed: number;
   fault?: Fault;
+  /** Called when the member is open, before it starts. */
+  opened?: () => void;
   work: (life: Life) => Promise<void>;
 }): Promise<Outcome> {
-  const { disk, ledger, seed, fault, work } = options;
-  const time = new SimTime(seed);
+  const { disk, ledger, seed, fault, work, opened = () => {} } = options;
   const ended = deferred<{ end: End; error: unknown }>();
+  const time = new SimTime(seed, ended.reject);
   const calls = new DiskCalls({
     disk,
     time,
@@ -123,7 +125,7 @@ export async function live(options: {
     ended.resolve({ end: "died", error });
   };
   const liveOn = async () => {
-    const life = await begin({ time, calls, ledger, seed, die });
+    const life = await begin({ time, calls, ledger, seed, die, opened });
     await work(life);
     await life.member.stop();
     ended.resolve({ end: "stopped", error: undefined });
@@ -143,6 +145,7 @@ async function begin(world: {
   ledger: Ledger;
   seed: number;
   die: (error: unknown) => void;
+  opened: () => void;
 }): Promise<Life> {
   const { time, calls, ledger, seed, die } = world;
   let revision = 0;
@@ -173,6 +176,7 @@ async function begin(world: {
       reads: randomReads(seed),
     },
   );
+  world.opened();
   revision = store.currentRevision;
   ledger.observe(member);
   const life = new Life(member, time, ledger);

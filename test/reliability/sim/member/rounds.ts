@@ -7,6 +7,7 @@ import { Prng } from "../../../../src/common/base/index.ts";
 import { drawSurvival, newDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
 import type { Fault, FaultKind } from "../disk-calls.ts";
+import { damageAndUse } from "./damage.ts";
 import { check, checkHashes, checkPages } from "./examine.ts";
 import { hashOf, openImage } from "./fresh-replay.ts";
 import { Ledger } from "./ledger.ts";
@@ -22,9 +23,12 @@ import {
   revoke,
   txn,
 } from "./requests.ts";
+import { enforceRules } from "./rules.ts";
 
 /** The number of processes that use one disk. Then a new disk is made, to keep the checks fast. */
 const LIVES = 15;
+/** The number of copies of each disk that are damaged in the end. */
+const DAMAGES = 3;
 const KEYS = 40;
 const LEASES = 5;
 
@@ -43,15 +47,27 @@ const FATES: readonly (FaultKind | undefined)[] = [
   undefined,
 ];
 
+/** Rare calls at which a fault leaves something that the next process sees, but is not synced. */
+const DELICATE_CALLS: readonly RegExp[] = [
+  /^write \S+db (0|4096)\+/,
+  /^sync \S+db$/,
+  /^write \S+wal /,
+  /^(rename|unlink)/,
+  /^truncate/,
+];
+
 export interface Totals {
   readonly ends: Record<End, number>;
   promises: number;
   entries: number;
+  /** Damaged disks that a member has refused. */
+  refusals: number;
 }
 
 /** Runs some processes. Throws with the seed when a promise is broken. */
 export async function runRounds(options: { rounds: number; seed: number }): Promise<Totals> {
-  const totals = { ends: { stopped: 0, died: 0, killed: 0, cut: 0 }, promises: 0, entries: 0 };
+  const ends = { stopped: 0, died: 0, killed: 0, cut: 0 };
+  const totals = { ends, promises: 0, entries: 0, refusals: 0 };
   for (let from = 0; from < options.rounds; from += LIVES) {
     const seed = options.seed + from;
     try {
@@ -72,13 +88,16 @@ async function runWorld(seed: number, lives: number, totals: Totals): Promise<vo
   for (let round = 0; round < lives; round++) {
     const fault = drawFault(random);
     const work = (life: Life) => liveAtRandom(life, ledger, random);
-    const seed = random.next();
-    const { end, error } = await live({ disk, ledger, seed, work, ...(fault && { fault }) });
+    const at = { disk, ledger, seed: random.next(), opened: enforceRules(disk) };
+    const { end, error } = await live({ ...at, work, ...(fault && { fault }) });
     if (end === "died" && fault === undefined) throw error;
     totals.ends[end]++;
     if (end === "cut") disk = disk.afterPowerLoss(drawSurvival(random));
   }
   await examineWorld(disk, ledger, random);
+  for (let count = 0; count < DAMAGES; count++) {
+    if (await damageAndUse(disk.copy(), ledger.fork(), random)) totals.refusals++;
+  }
   totals.promises += ledger.promises;
   totals.entries += ledger.lastIndex;
 }
@@ -89,12 +108,15 @@ async function examineWorld(disk: Disk, ledger: Ledger, random: Prng): Promise<v
     checkHashes(life, ledger);
     checkPages(life);
   };
-  const { end, error } = await live({ disk, ledger, seed: random.next(), work });
+  const opened = enforceRules(disk);
+  const { end, error } = await live({ disk, ledger, seed: random.next(), work, opened });
   if (end !== "stopped") throw error;
 }
 
 function drawFault(random: Prng): Fault | undefined {
   const how = FATES[random.below(FATES.length)];
+  const of = DELICATE_CALLS[random.below(DELICATE_CALLS.length)]!;
+  if (random.oneIn(2)) return how && { nth: 1 + random.below(8), how, of };
   // Some faults come during the start, most of them later.
   return how && { nth: 1 + random.below(random.oneIn(4) ? 30 : 110), how };
 }
@@ -104,17 +126,18 @@ async function liveAtRandom(life: Life, ledger: Ledger, random: Prng): Promise<v
   check(life, ledger);
   checkHashes(life, ledger);
   const draw = new Draw(random, life, ledger.lives);
-  const images: Promise<void>[] = [];
+  const background: Promise<unknown>[] = [];
   for (let waves = 2 + random.below(14); waves > 0; waves--) {
     const requests = Array.from({ length: 1 + random.below(14) }, () => draw.request());
     const asked = life.askAll(requests);
-    if (random.oneIn(15)) images.push(checkImage(life, ledger, random.below(10)));
+    if (random.oneIn(15)) background.push(checkImage(life, ledger, random.below(10)));
+    if (random.oneIn(15)) background.push(life.member.defragment());
     if (random.oneIn(4)) await life.read();
     if (random.oneIn(3)) await life.time.sleep(random.below(60));
     if (!random.oneIn(4)) await asked;
     if (random.oneIn(30)) await life.time.sleep(2000);
   }
-  await Promise.all(images);
+  await Promise.all(background);
 }
 
 /** Checks that an image of the page file equals the store at some revision since the request. */

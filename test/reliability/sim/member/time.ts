@@ -9,11 +9,14 @@ const IDLE_TURNS_MAX = 10_000;
 
 /** Simulated time. It moves on only when all work of the current moment is done. */
 export class SimTime implements TimePort {
+  /** Takes the errors of the disk's checks. */
+  readonly onUncaught: (error: unknown) => void;
   #now = 0;
   readonly #random: Prng;
   readonly #events = new EventQueue();
 
-  constructor(seed: number) {
+  constructor(seed: number, onUncaught = (error: unknown): void => void Promise.reject(error)) {
+    this.onUncaught = onUncaught;
     this.#random = new Prng(seed);
   }
 
