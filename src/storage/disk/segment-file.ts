@@ -175,6 +175,17 @@ export class SegmentFile {
     this.#prepareNext(PIECE_PAUSE_MS);
   }
 
+  /**
+   * Changes the file's length and changes it back, which makes the system write it again. After a
+   * failed sync it may be only in memory, and writes within it do not store it. Throws DiskError.
+   */
+  async syncLength(): Promise<void> {
+    for (const length of [this.#prepared + 8, this.#prepared]) {
+      await orDiskError(this.#io.truncate(this.#fd, length), { path: this.path, doing: "resize" });
+    }
+    await this.#sync();
+  }
+
   /** Cuts the file after its records, and syncs. Throws DiskError. */
   async truncate(): Promise<void> {
     await this.#stopPreparing();

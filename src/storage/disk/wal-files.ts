@@ -201,6 +201,7 @@ async function openTail(
   await reader.close();
   const file = await SegmentFile.open(port, { path, position, create: false, segmentBytes });
   await file.write(bytes);
+  await file.syncLength();
   await syncDirectory(io, directory);
   await syncDirectory(io, dirname(directory));
   return file;
