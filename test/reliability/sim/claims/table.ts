@@ -66,7 +66,7 @@ export const PEER_CALLS: Record<keyof NetworkPort, string> = {
 
 /** Steps within a member, on which its messages and answers rest. */
 export const STEPS = {
-  start: [raft.startsFromSyncedLog],
+  start: [raft.startsFromSyncedLog, write.startsFromSyncedFiles],
   lead: [raft.isOnlyLeader, raft.isElected, raft.hasCommittedEntries],
   commit: [raft.isOfOwnTerm, raft.quorumHasSynced],
   /** A follower raises its commit index, or a member starts with one. */
@@ -98,7 +98,7 @@ export const OF_OWN_DISK: ReadonlySet<Rule<never>> = new Set([
   raft.termIsSynced,
   raft.ownVoteIsSynced,
   raft.voteIsSynced,
-  raft.startsFromSyncedLog,
+  ...STEPS.start,
   ...Object.values(WRITES).flat(),
 ]);
 

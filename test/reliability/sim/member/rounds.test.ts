@@ -9,12 +9,12 @@ import { script } from "./script.ts";
 // For more rounds: npm run suite -- sim-member --rounds 100000
 
 // This runs before any test, because the hooks of the test runner make every promise slow.
-const outcome = await runRounds({ rounds: 180, seed: 1 }).catch((error: Error) => error);
+const outcome = await runRounds({ rounds: 225, seed: 1 }).catch((error: Error) => error);
 
 test("lives at random that end at random break no promise", () => {
   if (outcome instanceof Error) throw outcome;
   const { ends, promises, refusals } = outcome;
-  for (const [end, count] of Object.entries(ends)) assert.ok(count > 15, `${count} ${end}`);
+  for (const [end, count] of Object.entries(ends)) assert.ok(count > 20, `${count} ${end}`);
   assert.ok(promises > 2000, `${promises} promises`);
   assert.ok(refusals > 15, `${refusals} refusals`);
 });
