@@ -305,3 +305,23 @@ test("a change that the application has voided, and an update, leave the voters 
   change("updateNode", 4n);
   assert.deepEqual(raft.tracker.voters, [1n, 2n, 3n]);
 });
+
+test("a snapshot replaces a longer log that conflicts with it", () => {
+  const { raft, receive } = follower();
+  const entries = [6, 7, 8].map((index) => ({ ...ENTRY, term: 2, index }));
+  receive("app", 2n, { index: 5, logTerm: 2, entries });
+  const { meta, data } = snapshotAt(7, [1n, 2n, 3n]);
+  receive("snap", 3n, { term: 3, snapshot: { meta: { ...meta, term: 3 }, data } });
+  assert.deepEqual(raft.log.lastEntry(), { index: 7, term: 3 });
+});
+
+test("a leader that is elected again confirms no read with an index of its earlier term", () => {
+  const { raft, receive } = leader();
+  receive("appResp", 2n, { index: 6 });
+  receive("readIndex", 1n, { entries: [ENTRY] });
+  raft.becomeFollower(4, 2n);
+  raft.becomeCandidate();
+  raft.becomeLeader();
+  receive("heartbeatResp", 2n, { context: raft.reads.heartbeatContext() });
+  assert.deepEqual(raft.readStates, []);
+});

@@ -1,9 +1,19 @@
 import { EMPTY_BYTES } from "../../common/base/index.ts";
+import { decodeConfChange } from "../../wire/proto/index.ts";
 import type { RaftConfig } from "./config.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { RawNode, type Ready } from "./raw-node.ts";
 import { EMPTY_CONF_STATE } from "./storage.ts";
-import { type Entry, type HardState, isLocalTarget, MESSAGE_TYPE, type Message } from "./types.ts";
+import {
+  CONF_CHANGE_TYPE,
+  type ConfState,
+  ENTRY_TYPE,
+  type Entry,
+  type HardState,
+  isLocalTarget,
+  MESSAGE_TYPE,
+  type Message,
+} from "./types.ts";
 
 /** The options that `server/data-dir/raft-node.ts` gives every member. */
 const MODE = {
@@ -35,6 +45,8 @@ export class Host {
   #applies: Message[] = [];
   /** The last hard state that was written. It reaches the disk with the next sync. */
   #hardState: HardState | undefined;
+  /** The configuration after each change that was applied since the start. */
+  #changes: { readonly index: number; readonly confState: ConfState }[] = [];
 
   constructor(config: HostConfig, disk: MemoryStorage) {
     this.#config = config;
@@ -76,6 +88,7 @@ export class Host {
   /** Ends the oldest apply, if there is one, and returns its entries. */
   endApply(): readonly Entry[] {
     const apply = this.#applies.shift();
+    for (const entry of apply?.entries.filter(isChange) ?? []) this.#applyChange(entry);
     for (const m of apply?.responses ?? []) this.node.step(m);
     return apply?.entries ?? [];
   }
@@ -84,8 +97,11 @@ export class Host {
   compact(kept: number): void {
     const commit = this.disk.initialState().hardState?.commit ?? 0;
     const index = Math.min(this.node.status().applied, commit);
-    this.disk.createSnapshot(index, undefined, EMPTY_BYTES);
-    this.#memory.createSnapshot(index, undefined, EMPTY_BYTES);
+    const since = this.disk.snapshot().meta.index;
+    const change = this.#changes.findLast((one) => one.index > since && one.index <= index);
+    if (this.node.restoringIndex > 0) return;
+    this.disk.createSnapshot(index, change?.confState, EMPTY_BYTES);
+    this.#memory.createSnapshot(index, change?.confState, EMPTY_BYTES);
     this.#memory.compact(index - kept);
   }
 
@@ -96,6 +112,8 @@ export class Host {
     if (oldest && oldest.snapshot === undefined) disk.append(oldest.entries.slice(0, torn));
     this.#writes = [];
     this.#applies = [];
+    this.#changes = [];
+    commitEarlierChanges(disk);
     this.#hardState = disk.initialState().hardState;
     this.#memory = new MemoryStorage();
     const snapshot = disk.snapshot();
@@ -106,6 +124,15 @@ export class Host {
     this.node.applyUnstable(true);
   }
 
+  /** As in `member/writes/applier.ts`, a snapshot overrides the changes that still wait. */
+  #applyChange(entry: Entry): void {
+    const { applied, configuration } = this.node.status();
+    if (entry.index <= Math.max(applied, this.node.restoringIndex)) return;
+    if (isRefused(entry, configuration.voters.incoming)) return;
+    const confState = this.node.applyConfChange(decodeConfChange(entry.data));
+    this.#changes.push({ index: entry.index, confState });
+  }
+
   #fillMemory(): void {
     for (const write of this.#writes) {
       if (write.ready.snapshot !== undefined) return;
@@ -113,6 +140,23 @@ export class Host {
       write.isInMemory = true;
     }
   }
+}
+
+export function isChange({ type }: Entry): boolean {
+  return type !== ENTRY_TYPE.normal;
+}
+
+/** The last two voters stay, since one lost message could leave the last one without a quorum. */
+export function isRefused({ data }: Entry, voters: readonly bigint[]): boolean {
+  const { type, nodeId } = decodeConfChange(data);
+  return type !== CONF_CHANGE_TYPE.addNode && voters.includes(nodeId) && voters.length <= 2;
+}
+
+/** A change in a log proves that the one before it is committed, see `storage/wal/changes.ts`. */
+function commitEarlierChanges(disk: MemoryStorage): void {
+  const commit = entriesOf(disk).filter(isChange).at(-2)?.index ?? 0;
+  const { hardState = { term: 0, vote: 0n, commit: 0 } } = disk.initialState();
+  if (commit > hardState.commit) disk.setHardState({ ...hardState, commit });
 }
 
 /** The ids of a group of this size. */
