@@ -5,8 +5,10 @@
  */
 import { equalBytes } from "../../../../src/common/base/index.ts";
 import { toEnd } from "../../../../src/common/base/testkit.ts";
+import { type Change, readChange } from "../../../../src/state/cluster/index.ts";
 import {
   api,
+  decodeConfChange,
   decodeMessage,
   decodeTxnRequest,
   ENTRY_TYPE,
@@ -42,7 +44,7 @@ export const revisionIsCommitted = rule<Answer>(
 
 const APPLIED = "a write is answered only when its entry is committed and applied (thesis §3.5)";
 
-/** The server completes some requests, for example by an id or a hash. Those match by their kind. */
+/** The server completes some requests, for example by a hash. Those match by their kind. */
 export function applied(kind: keyof typeof REQUEST, by: "bytes" | "kind" = "kind"): Rule<Answer> {
   return rule(APPLIED, ({ request, entries }) =>
     entries().some(({ type, data }) => {
@@ -53,9 +55,29 @@ export function applied(kind: keyof typeof REQUEST, by: "bytes" | "kind" = "kind
   );
 }
 
-export const changeIsApplied = rule<Answer>(APPLIED, ({ entries }) =>
-  entries().some(({ type }) => type !== ENTRY_TYPE.normal),
-);
+export const grantIsApplied = rule<Answer>(APPLIED, ({ request, response, entries }) => {
+  const { ID } = decodeMessage(api.LeaseGrantResponse, response);
+  if (![0n, ID].includes(decodeMessage(api.LeaseGrantRequest, request).ID)) return false;
+  return entries().some(({ type, data }) => {
+    const logged = type === ENTRY_TYPE.normal ? requestIn(data) : undefined;
+    if (logged?.field !== REQUEST.leaseGrant) return false;
+    return decodeMessage(api.LeaseGrantRequest, logged.body.rest()).ID === ID;
+  });
+});
+
+export function changed(kind: Change["kind"]): Rule<Answer> {
+  return rule(APPLIED, ({ request, response, entries }) => {
+    // The server chooses the id of a new member. The other requests have it as their first field.
+    const id =
+      kind === "add"
+        ? decodeMessage(api.MemberAddResponse, response).member?.ID
+        : decodeMessage(api.MemberRemoveRequest, request).ID;
+    return entries()
+      .filter(({ type }) => type === ENTRY_TYPE.confChange)
+      .map(({ data }) => readChange(decodeConfChange(data)))
+      .some((change) => change.kind === kind && change.id === id);
+  });
+}
 
 export const isRead = rule<Answer>(
   "a read that is not serializable is answered only after a linearizable read (thesis §6.4)",

@@ -84,6 +84,7 @@ export class Claims {
     facts.logs.set(member.ids.memberId, synced);
     one.check(STEPS.start, one, () => `starts in term ${member.raftStatus().term}`);
     this.#commits(one, member.committedIndex);
+    this.#observeChanges(one);
     this.#observeCommits(one);
     this.#observeEntries(one);
     this.#observeReads(one);
@@ -130,6 +131,18 @@ export class Claims {
     this.#facts.leads(one.member, term);
   }
 
+  #observeChanges(one: Observed): void {
+    const log = one.member.raftLog as RaftLog;
+    const append = log.append.bind(log);
+    log.append = (entries) => {
+      append(entries);
+      if (one.member.raftStatus().softState.role !== "leader") return;
+      for (const entry of entries.filter(({ type }) => type !== ENTRY_TYPE.normal)) {
+        one.check(STEPS.change, { ...one, entry }, () => `appends entry ${entry.index}`);
+      }
+    };
+  }
+
   #observeCommits(one: Observed): void {
     const log = one.member.raftLog as RaftLog;
     const commitTo = log.commitTo.bind(log);
@@ -171,6 +184,7 @@ export class Claims {
   #applies(one: Observed, entry: Entry): void {
     const what = (): string => `applies entry ${entry.term}/${entry.index}`;
     one.check(STEPS.apply, { ...one, entry }, what);
+    this.#checkRemembered(one, entry.index);
     if (entry.index <= this.#appliedIndex) return;
     this.#appliedIndex = entry.index;
     const request = entry.type === ENTRY_TYPE.normal ? requestIn(entry.data) : undefined;
@@ -211,6 +225,7 @@ export class Claims {
     const lease = this.#leases.get(ID);
     if (lease === undefined || TTL <= 0) return;
     this.#leases.promise(lease, askedAt, TTL);
+    lease.promisedIndex = this.#appliedIndex;
     this.#checkLease(one, lease, () => `answers with a TTL of ${TTL} s`);
   }
 
@@ -222,6 +237,20 @@ export class Claims {
       left: this.#left(lease),
     };
     check(STEPS.keepLease, event, () => `${what()} (lease ${lease.id.toString(16)})`);
+  }
+
+  #checkRemembered({ member, check }: Observed, nextIndex: number): void {
+    const leases = this.#leases;
+    for (const lease of leases.alive) {
+      const seconds = member.state.lessor.get(lease.id)?.remainingSeconds ?? 0;
+      if (seconds === 0 || nextIndex <= lease.promisedIndex) continue;
+      const event = { leases, lease, now: this.#options.now(), checkpointMs: seconds * 1000 };
+      check(
+        STEPS.rememberLease,
+        event,
+        () => `has ${seconds} s for lease ${lease.id.toString(16)}`,
+      );
+    }
   }
 
   #left({ id }: LeaseFacts): OfLease["left"] {

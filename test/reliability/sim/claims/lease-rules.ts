@@ -28,3 +28,9 @@ export const checkpointKeepsLease = rule<OfLease>(
   "a committed checkpoint leaves a lease all the time that a client was told (etcd: Renew)",
   ({ leases, lease, now }) => leases.owedMs(lease, now) <= lease.checkpointMs + AHEAD_MS,
 );
+
+export const memberKeepsLease = rule<Omit<OfLease, "left"> & { readonly checkpointMs: number }>(
+  "the checkpoint that a member remembers leaves a lease all the time that a client was told " +
+    "(etcd: Promote)",
+  ({ leases, lease, now, checkpointMs }) => leases.owedMs(lease, now) <= checkpointMs + AHEAD_MS,
+);

@@ -16,6 +16,8 @@ export interface LeaseFacts {
   checkpointMs: number;
   /** The end of the latest TTL that a client was told, if the fastest clock measures it. */
   promisedUntil: number;
+  /** The last applied entry at that answer. A member must apply it before it counts the lease. */
+  promisedIndex: number;
 }
 
 /** The leases of the committed log, and how long clients may rely on each. */
@@ -50,7 +52,7 @@ export class Leases {
       const { ID } = decodeMessage(api.LeaseGrantRequest, body.rest());
       const unchanged = { endedAt: Infinity, hasExpired: false, checkpointMs: Infinity };
       if (this.get(ID)?.endedAt === Infinity) return;
-      const lease = { ...unchanged, id: ID, grantedAt: now, promisedUntil: 0 };
+      const lease = { ...unchanged, id: ID, grantedAt: now, promisedUntil: 0, promisedIndex: 0 };
       this.#leases.set(ID, lease);
       this.alive.add(lease);
     } else if (field === REQUEST.leaseRevoke) {

@@ -7,7 +7,7 @@
 import { crc32c } from "../../../../src/common/base/index.ts";
 import type { Member } from "../../../../src/consensus/member/index.ts";
 import type { EntryId } from "../../../../src/consensus/raft/types.ts";
-import type { Message } from "../../../../src/wire/proto/index.ts";
+import { ENTRY_TYPE, type Message } from "../../../../src/wire/proto/index.ts";
 import type { Facts, Moment, Term } from "./facts.ts";
 import { rule } from "./rule.ts";
 import type { StoredLog } from "./stored-log.ts";
@@ -137,6 +137,16 @@ export const entriesAreSynced = rule<Sent>(
     if (m.reject || m.index === 0 || synced.hardState.term > m.term) return true;
     const term = facts.term(m.term).offered.get(m.index);
     return term !== undefined && synced.has({ index: m.index, term });
+  },
+);
+
+export const isOnlyChange = rule<OfEntry>(
+  "a leader appends a change of the members only when it has applied all earlier ones (thesis §4.1)",
+  ({ member, entry }) => {
+    for (let at = member.raftStatus().applied + 1; at < entry.index; at++) {
+      if (member.raftLog.entry(at)!.type !== ENTRY_TYPE.normal) return false;
+    }
+    return true;
   },
 );
 

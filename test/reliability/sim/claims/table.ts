@@ -68,6 +68,8 @@ export const PEER_CALLS: Record<keyof NetworkPort, string> = {
 export const STEPS = {
   start: [raft.startsFromSyncedLog, write.startsFromSyncedFiles],
   lead: [raft.isOnlyLeader, raft.isElected, raft.hasCommittedEntries],
+  /** A leader has appended a change of the members. */
+  change: [raft.isOnlyChange],
   commit: [raft.isOfOwnTerm, raft.quorumHasSynced],
   /** A follower raises its commit index, or a member starts with one. */
   learnCommit: [raft.isCommitted],
@@ -75,6 +77,8 @@ export const STEPS = {
   read: [raft.readIsConfirmed, raft.seesCommits],
   /** Checked when a client is told a TTL, and from then on with each applied entry. */
   keepLease: [lease.expiresAfterTtl, lease.leaderKeepsLease, lease.checkpointKeepsLease],
+  /** Checked at each member before each entry, so also after a start or a snapshot. */
+  rememberLease: [lease.memberKeepsLease],
 } as const;
 
 /** Changes of a data directory. */
@@ -102,7 +106,7 @@ export const OF_OWN_DISK: ReadonlySet<Rule<never>> = new Set([
   ...Object.values(WRITES).flat(),
 ]);
 
-const { applied, changeIsApplied, isRead, revisionIsCommitted } = answer;
+const { applied, changed, isRead, revisionIsCommitted } = answer;
 
 /** Answers to clients, by the paths of their methods. */
 export const ANSWERS: Readonly<Record<string, readonly Rule<answer.Answer>[]>> = {
@@ -114,16 +118,16 @@ export const ANSWERS: Readonly<Record<string, readonly Rule<answer.Answer>[]>> =
   "/etcdserverpb.KV/Compact": [applied("compaction", "bytes"), revisionIsCommitted],
   "/etcdserverpb.Watch/Watch": [revisionIsCommitted],
 
-  "/etcdserverpb.Lease/LeaseGrant": [applied("leaseGrant")],
+  "/etcdserverpb.Lease/LeaseGrant": [answer.grantIsApplied],
   "/etcdserverpb.Lease/LeaseRevoke": [applied("leaseRevoke", "bytes")],
   "/etcdserverpb.Lease/LeaseKeepAlive": [answer.unrenewedIsGone],
   "/etcdserverpb.Lease/LeaseTimeToLive": [answer.expiredIsGone, answer.revokedIsGone],
 
   "/etcdserverpb.Cluster/MemberList": [answer.listIsRead],
-  "/etcdserverpb.Cluster/MemberAdd": [changeIsApplied],
-  "/etcdserverpb.Cluster/MemberRemove": [changeIsApplied],
-  "/etcdserverpb.Cluster/MemberUpdate": [changeIsApplied],
-  "/etcdserverpb.Cluster/MemberPromote": [changeIsApplied],
+  "/etcdserverpb.Cluster/MemberAdd": [changed("add")],
+  "/etcdserverpb.Cluster/MemberRemove": [changed("remove")],
+  "/etcdserverpb.Cluster/MemberUpdate": [changed("update")],
+  "/etcdserverpb.Cluster/MemberPromote": [changed("promote")],
 
   "/etcdserverpb.Maintenance/Alarm": [answer.alarmIsApplied, answer.alarmsAreRead],
   "/etcdserverpb.Maintenance/Downgrade": [answer.downgradeIsApplied],

@@ -68,6 +68,13 @@ export const CLAIM_PLANTS: readonly Plant[] = [
       "return made;",
   ),
   plant(
+    "cleared-checkpoint-kept",
+    "a start or a snapshot brings back a checkpoint that a renewal has cleared",
+    "state/lease/lessor.ts",
+    "options.persist || remainingTTL === 0",
+    "options.persist && remainingTTL > 0",
+  ),
+  plant(
     "renewal-falls-short",
     "a renewal gives a lease less time than its answer says",
     "state/lease/lessor.ts",
