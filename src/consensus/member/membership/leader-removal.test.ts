@@ -105,21 +105,6 @@ testWith({ size: 3 })("a member that misses its own removal still answers", asyn
   await removing;
 });
 
-testWith({ size: 2 })(
-  "the last voter lets a leader end that did not hand over",
-  async (cluster) => {
-    const { leader, follower, sleep } = cluster;
-    await leader.member.membership.propose({ kind: "remove", id: leader.id });
-    await sleep(20);
-    const writing = follower.put("meanwhile");
-    await sleep(830);
-    assert.ok(!follower.member.leadership.isOwn);
-    await sleep(300);
-    assert.ok(follower.member.leadership.isOwn);
-    await writing;
-  },
-);
-
 testWith({ size: 3 })("a slow removal does not displace the next change", async (cluster) => {
   const { leader, follower, network, sleep } = cluster;
   await sleep(CONNECTED_MS);

@@ -5,7 +5,7 @@ const COPIES = "sim --copies --seeds 30";
 
 /**
  * The changelog's faults of consensus and leases, by the names of their planted bugs. Each has the
- * part of CI that must find it: a line of `tools/suites/samples.ts`, or a test file.
+ * part of CI that must find it: a line of `tools/suites/samples.ts`, or a file of `npm test`.
  */
 export const FOUND_IN_CI: Readonly<Record<string, string>> = {
   // Fixed after 1.2.0.
@@ -14,13 +14,13 @@ export const FOUND_IN_CI: Readonly<Record<string, string>> = {
   "commit-index-two-changes-behind": CHURN,
   "change-over-snapshot": CHURN,
   "proposal-posted-twice": "src/consensus/peer/transport.test.ts",
-  "renewal-before-checkpoint": "src/consensus/member/leases/new-leader.test.ts",
-  "checkpoint-not-cleared": "src/consensus/member/leases/new-leader.test.ts",
+  "renewal-before-checkpoint": "src/consensus/member/leases/schedule.test.ts",
+  "checkpoint-not-cleared": "src/consensus/member/leases/schedule.test.ts",
   "renewal-by-unheard": LEASES,
   "campaign-before-sync": ORDINARY,
   "lone-voter-answers-early": CHURN,
   "early-read-index-trusted": "src/consensus/member/replicas/serving.test.ts",
-  "expired-reported-gone": "src/consensus/member/leases/new-leader.test.ts",
+  "expired-reported-gone": "src/consensus/member/leases/uncommitted.test.ts",
   // Fixed in 1.2.0: availability.
   "distant-votes-split": "src/consensus/member/leader/pre-vote-order.test.ts",
   "snapshot-commits-ahead": "src/storage/disk/wal-install.test.ts",
@@ -34,7 +34,7 @@ export const FOUND_IN_CI: Readonly<Record<string, string>> = {
   "refused-host-removed": "src/consensus/peer/server.test.ts",
   // Fixed in 1.1.0.
   "voter-deposes-winner": "src/consensus/member/leader/elections.test.ts",
-  "leader-removes-itself": "src/consensus/member/membership/leader-removal.test.ts",
+  "leader-removes-itself": "src/consensus/member/membership/last-voter.test.ts",
   // Fixed in 1.0.0.
   "history-unchecked": COPIES,
   "ticks-skipped-under-leader": "src/consensus/member/leader/elections.test.ts",

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { SAMPLES } from "../../../../tools/suites/samples.ts";
+import { LONG_FILES } from "../../../../tools/tests/long-files.ts";
 import { RECIPE_PLANTS } from "../../../clients/recipes/plants.ts";
 import { INTEGRATION_PLANTS } from "../../../compatibility/etcd-suites/integration/plants.ts";
 import { POWER_PLANTS } from "../../power/plants.ts";
@@ -40,8 +41,9 @@ test("faults and tests are named for bugs that there are", () => {
   for (const file of Object.values(FOUND_BY_TEST)) assert.ok(existsSync(join(ROOT, file)), file);
 });
 
-test("each fault of the changelog is left to a sample or a test that CI runs", () => {
+test("each fault of the changelog is left to a sample or to `npm test`", () => {
   for (const check of Object.values(FOUND_IN_CI)) {
     assert.ok(SAMPLES.includes(check) || existsSync(join(ROOT, check)), check);
+    assert.ok(!LONG_FILES.has(check), check);
   }
 });
