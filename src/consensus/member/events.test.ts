@@ -150,3 +150,37 @@ clusterTest(
     }
   },
 );
+
+clusterTest(
+  "a new leader adds an election timeout to each lease, and forgets the deadlines when it steps down",
+  async ({ leader, follower, isolate, until }) => {
+    await leader.call(RPC.Lease.LeaseGrant, { ID: 1n, TTL: 60 });
+    await leader.member.moveLeader(follower.id);
+    const {
+      state: { lessor },
+      leadership,
+    } = follower.member;
+    await until(() => lessor.isPrimary);
+    const lease = lessor.get(1n)!;
+    assert.ok(lease.expiresAt - lessor.clock.at(follower.time.now()) > 60_900);
+    isolate(follower);
+    await until(() => !leadership.isOwn);
+    assert.equal(lease.expiresAt, Infinity);
+  },
+);
+
+testWith({
+  size: 3,
+  flags: ["--strict-reconfig-check=false", "--snapshot-count=5", "--snapshot-catchup-entries=1"],
+})("a member connects to a peer that it knows only from a snapshot", async (cluster) => {
+  const { leader, follower, join, sleep } = cluster;
+  follower.drops = ({ type }) => type === MESSAGE_TYPE.app;
+  const { id } = await join();
+  // By then the leader no longer keeps entries for the learner.
+  await sleep(1100);
+  const { raftLog, committedIndex } = leader.member;
+  while (raftLog.firstIndex <= committedIndex) await leader.put("a");
+  follower.drops = () => false;
+  await follower.list();
+  assert.ok(follower.member.membership.connectedPeers().includes(id));
+});

@@ -29,6 +29,7 @@ import { Outbox } from "./writes/outbox.ts";
 import type { LogPort } from "./ports.ts";
 import { Proposals } from "./writes/proposals.ts";
 import { RaftLoop, type RaftLoopOptions } from "./raft-loop.ts";
+import { recorder } from "./testkit.ts";
 
 type Batch = Parameters<LogPort["append"]>[0];
 
@@ -63,6 +64,7 @@ class Bench {
     appliedIndex: 0,
     request: new InternalRequest(),
     alarms: { hasNoSpace: false },
+    auth: { ownIdentity: { user: "", authRevision: 0 } },
   };
 
   constructor(voters: readonly bigint[] = [1n, 2n, 3n]) {
@@ -700,4 +702,15 @@ test("a candidate leads only when its own vote is durable (thesis §3.8)", async
   assert.equal(it.node.status().softState.role, "candidate");
   await it.sync();
   assert.equal(it.node.status().softState.role, "leader");
+});
+
+test("the revoke of an expired lease is not forwarded to the next leader", async () => {
+  const bench = new Bench();
+  await bench.lead();
+  const waiter = recorder();
+  bench.loop.proposeAsLeader(REQUEST.leaseRevoke, EMPTY, waiter);
+  bench.receive(app({ term: 3 }));
+  await bench.syncAll();
+  assert.deepEqual(waiter.told, [fail("notLeader").message]);
+  assert.ok(!bench.takeSent().some(({ type }) => type === MESSAGE_TYPE.prop));
 });

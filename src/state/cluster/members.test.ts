@@ -74,3 +74,24 @@ test("a version that is not stored leaves the storage version alone", () => {
   members.setVersion("3.7.0", { store: false });
   assert.equal(members.storageVersion, "");
 });
+
+test("after a snapshot and a further change, the members are those that a restart finds", () => {
+  const db = newDb();
+  const [members, received] = [membersIn(newDb()), membersIn(db)];
+  members.add(member(1n));
+  members.expect([member(2n)]);
+  received.add(member(3n));
+  received.remove(1n);
+  received.setVersion("3.7.0", { store: true });
+  received.setDowngrade({ enabled: true, target: "3.6.0" }, { store: true });
+  members.replaceWith(received);
+  members.add(member(4n));
+  const contentOf = (one: Members): unknown[] => [
+    one.list(),
+    one.removedIds(),
+    one.version,
+    one.storageVersion,
+    one.downgrade,
+  ];
+  assert.deepEqual(contentOf(members), contentOf(membersIn(db)));
+});

@@ -335,3 +335,12 @@ test("a lease is stored in etcd's bytes, and a start raises its TTL to the minim
   toEnd(slower.restore());
   assert.equal(slower.get(5n)?.ttlSeconds, 8);
 });
+
+test("a key that came with a snapshot can leave its lease", () => {
+  const [lessor, received] = [newLessor(), newLessor()];
+  const lease = granted(received, 5n, 60);
+  received.attach(5n, key("a"));
+  lessor.replaceWith(received);
+  lessor.detach(key("a"));
+  assert.deepEqual([lease.keys.size, lessor.digest], [0, received.digest]);
+});

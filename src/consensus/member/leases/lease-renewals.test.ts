@@ -87,7 +87,7 @@ test("no renewal is fast if the lease may be gone or counted elsewhere, or if th
 const [UNKNOWN, EXPIRED, CHECKPOINTED] = [1n, 2n, 3n];
 
 /** A leader of leases whose TTL is their id. */
-function leader() {
+function leader(otherwise: object = {}) {
   const seen = { quorums: 0, renewed: [] as bigint[] };
   const lessor = {
     isPrimary: true,
@@ -107,6 +107,7 @@ function leader() {
     },
     time: { now: () => 0, soon: setImmediate, sleep: () => new Promise(() => {}) },
     caughtUp: async () => void seen.quorums++,
+    ...otherwise,
   };
   return { renewals: new LeaseRenewals(parts as unknown as LeaseRenewalsOptions), lessor, seen };
 }
@@ -133,4 +134,33 @@ test("a lease that needs the log ends the answers of its own stream, and of no o
   const streams = [[10n, EXPIRED, 11n], [CHECKPOINTED], [UNKNOWN, 12n]];
   const answers = await Promise.all(streams.map((ids) => renewals.renewTogether(ids)));
   assert.deepEqual([answers, seen.quorums], [[[10], [], [0, 12]], 1]);
+});
+
+/** The answers to each kind of request about one lease. */
+function answersOf({ renewals }: ReturnType<typeof leader>, id: bigint): Promise<unknown[]> {
+  return Promise.all([
+    renewals.renew(id),
+    renewals.renewTogether([id]),
+    renewals.timeToLive(id, false),
+  ]);
+}
+
+test("a leader that no quorum confirms says nothing about a lease", async () => {
+  const unconfirmed = leader({ caughtUp: async () => fail("timeout") });
+  for (const id of [LEASE, UNKNOWN]) {
+    for (const answer of await answersOf(unconfirmed, id)) assert.equal(answer, fail("timeout"));
+  }
+});
+
+test("a follower does not take a lease for gone because its leader refuses or is away", async () => {
+  const reach = async (attempt: () => unknown) => (await attempt()) ?? fail("timeout");
+  for (const reply of [
+    { kind: "refused", failure: fail("notPrimaryLessor") },
+    { kind: "unreached" },
+  ]) {
+    const ask = async () => reply;
+    const network = { renewLease: ask, renewLeases: ask, timeToLive: ask };
+    const follower = leader({ leadership: { isOwn: false, reach }, network });
+    for (const answer of await answersOf(follower, LEASE)) assert.equal(answer, fail("timeout"));
+  }
 });

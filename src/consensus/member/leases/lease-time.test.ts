@@ -41,6 +41,20 @@ test("leases do not run out without a quorum, or while the leader waits for its 
   assert.equal(runMs([2n, 3n], { refusal: fail("diskStalled") }), 0);
 });
 
+/** Member 1 at the time 5000. */
+function leaderOf(others: readonly object[]): LeaseTime {
+  const members = { list: () => [{ id: 1n }, ...others], get: () => ({}) };
+  return new LeaseTime({
+    memberId: 1n,
+    state: { lessor: { clock: new LeaseClock() }, members },
+    node,
+    diskMonitor: {},
+    time: { now: () => 5000 },
+    tickMs: 100,
+    electionMs: 1000,
+  } as unknown as LeaseTimeOptions);
+}
+
 for (const [claim, fields, counts] of [
   ["a prompt answer counts", { logTerm: 4900 }, true],
   ["an answer without a time counts", {}, true],
@@ -48,18 +62,22 @@ for (const [claim, fields, counts] of [
   ["an answer of an earlier term does not count", { term: 1, logTerm: 4900 }, false],
 ] as const) {
   test(`${claim} toward a renewal without a quorum round`, () => {
-    const members = { list: () => [{ id: 1n }, { id: 2n }], get: () => ({}) };
-    const leaseTime = new LeaseTime({
-      memberId: 1n,
-      state: { lessor: { clock: new LeaseClock() }, members },
-      node,
-      diskMonitor: {},
-      time: { now: () => 5000 },
-      tickMs: 100,
-      electionMs: 1000,
-    } as unknown as LeaseTimeOptions);
+    const leaseTime = leaderOf([{ id: 2n }]);
     leaseTime.heartbeatAnswered({ ...ANSWER, from: 2n, ...fields });
     leaseTime.ticked();
     assert.equal(leaseTime.hasHeardQuorum, counts);
   });
 }
+
+test("a renewal without a quorum round needs answers from a majority of any number of voters", () => {
+  for (let voters = 1; voters <= 7; voters++) {
+    const learner = { id: 9n, isLearner: true };
+    const others = Array.from({ length: voters - 1 }, (_, i) => ({ id: BigInt(i + 2) }));
+    const leaseTime = leaderOf([learner, ...others]);
+    for (const [answered, { id }] of [learner, ...others].entries()) {
+      leaseTime.heartbeatAnswered({ ...ANSWER, from: id });
+      leaseTime.ticked();
+      assert.equal(leaseTime.hasHeardQuorum, 2 * (1 + answered) > voters);
+    }
+  }
+});

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Prng } from "../../../common/base/index.ts";
 import type { Ready } from "../../raft/index.ts";
 import { LogWriter, type LogWriterOptions } from "./log-writer.ts";
 
@@ -50,4 +52,54 @@ test("a new commit index is done at once, but never before an earlier write", as
   await writer.settled();
   writer.write(commit, () => done++);
   assert.equal(done, 2);
+});
+
+/** A writer whose disk keeps the order of appends. Each Ready has its number as its commit index. */
+function onSlowDisk() {
+  const durable = new Set<number>();
+  const [appends, installs]: [(() => void)[], (() => void)[]] = [[], []];
+  const seen = { overlaps: 0 };
+  const queue = (to: (() => void)[], number: number): Promise<void> =>
+    new Promise((resolve) => to.push(() => resolve(void durable.add(number))));
+  const writer = new LogWriter({
+    storage: { append: ignore, setHardState: ignore },
+    logSize: { add: ignore },
+    log: {
+      append: ({ hardState }: Ready) => {
+        seen.overlaps += installs.length;
+        return queue(appends, hardState?.commit ?? 0);
+      },
+    },
+    events: {
+      installSnapshot: () => {
+        seen.overlaps += installs.length + appends.length;
+        return queue(installs, 0);
+      },
+    },
+  } as unknown as LogWriterOptions);
+  return { writer, durable, seen, endOldest: () => (appends.shift() ?? installs.shift())?.() };
+}
+
+test("any writes end in their order and when they are durable, and none overlaps a snapshot", async () => {
+  const prng = new Prng(1);
+  const { writer, durable, seen, endOldest } = onSlowDisk();
+  let [begun, ended] = [0, 0];
+  while (begun < 300 || writer.isWriting) {
+    if (begun < 300 && prng.oneIn(3)) {
+      const number = ++begun;
+      const kind = (["empty", "entries", "snapshot"] as const)[prng.below(3)];
+      const ready = {
+        entries: kind === "entries" ? [{ data: new Uint8Array(1) }] : [],
+        snapshot: kind === "snapshot" ? {} : undefined,
+        hardState: kind === "empty" ? undefined : { commit: number },
+        mustSync: kind === "entries",
+      };
+      writer.write(ready as unknown as Ready, () => {
+        assert.equal(number, ++ended);
+        assert.ok(kind === "empty" || durable.has(number));
+      });
+    } else endOldest();
+    await nextTurn();
+  }
+  assert.deepEqual([ended, seen.overlaps], [begun, 0]);
 });

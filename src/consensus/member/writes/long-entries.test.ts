@@ -1,4 +1,4 @@
-/** Raft goes on while long entries keep changes of the members waiting in the applier. */
+/** Raft goes on while long entries keep later ones waiting in the applier. */
 import assert from "node:assert/strict";
 import { MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
 import { prolongEntries } from "../../../../test/reliability/sim/long-entries.ts";
@@ -57,3 +57,15 @@ for (const at of ["leader", "follower"] as const) {
     },
   );
 }
+
+busyTest("a follower's read sees a write that the leader has yet to apply", async (cluster) => {
+  const { leader, followers, sleep } = cluster;
+  const [writer, reader] = followers as [Server, Server];
+  keepBusy(leader);
+  reader.drops = ({ type }) => type === MESSAGE_TYPE.app;
+  await writer.put("long");
+  const reading = reader.list();
+  await sleep(50);
+  reader.drops = () => false;
+  assert.equal((await reading).length, 1);
+});
