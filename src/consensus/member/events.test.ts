@@ -152,7 +152,7 @@ clusterTest(
 );
 
 clusterTest(
-  "a new leader adds an election timeout to each lease, and forgets the deadlines when it steps down",
+  "a new leader adds an election timeout to each lease, and a former one has no deadlines",
   async ({ leader, follower, isolate, until }) => {
     await leader.call(RPC.Lease.LeaseGrant, { ID: 1n, TTL: 60 });
     await leader.member.moveLeader(follower.id);

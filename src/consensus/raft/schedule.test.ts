@@ -2,7 +2,7 @@
  * Runs groups with random schedules. Writes and applies end late. Messages are lost, repeated and
  * reordered, and outlive their senders. Members crash between any two steps, and lose what they
  * have not synced. In some groups the members keep changing. The safety properties of figure 3 of
- * the paper and their premises must hold after each step. When the faults end, all voters must agree.
+ * the paper and their premises must hold after each step. In the end, all voters must agree.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -308,7 +308,7 @@ test("a change that the application has voided, and an update, leave the voters 
 
 test("a snapshot replaces a longer log that conflicts with it", () => {
   const { raft, receive } = follower();
-  const entries = [6, 7, 8].map((index) => ({ ...ENTRY, term: 2, index }));
+  const entries = Array.from({ length: 3 }, (_, i) => ({ ...ENTRY, term: 2, index: 6 + i }));
   receive("app", 2n, { index: 5, logTerm: 2, entries });
   const { meta, data } = snapshotAt(7, [1n, 2n, 3n]);
   receive("snap", 3n, { term: 3, snapshot: { meta: { ...meta, term: 3 }, data } });

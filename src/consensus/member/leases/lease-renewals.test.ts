@@ -152,7 +152,7 @@ test("a leader that no quorum confirms says nothing about a lease", async () => 
   }
 });
 
-test("a follower does not take a lease for gone because its leader refuses or is away", async () => {
+test("a follower takes no lease for gone because its leader refuses or is away", async () => {
   const reach = async (attempt: () => unknown) => (await attempt()) ?? fail("timeout");
   for (const reply of [
     { kind: "refused", failure: fail("notPrimaryLessor") },

@@ -69,7 +69,7 @@ for (const [claim, fields, counts] of [
   });
 }
 
-test("a renewal without a quorum round needs answers from a majority of any number of voters", () => {
+test("a renewal without a quorum round needs a majority of any number of voters", () => {
   for (let voters = 1; voters <= 7; voters++) {
     const learner = { id: 9n, isLearner: true };
     const others = Array.from({ length: voters - 1 }, (_, i) => ({ id: BigInt(i + 2) }));

@@ -182,7 +182,7 @@ function newBucket(): Bucket {
 }
 
 for (let seed = 1; seed <= SEEDS; seed++) {
-  test(`leases last as long as their clients were told, under random schedule ${seed}`, async () => {
+  test(`leases last as long as clients were told, under random schedule ${seed}`, async () => {
     const world = new World(seed);
     for (let i = 0; i < STEPS; i++) {
       world.step();

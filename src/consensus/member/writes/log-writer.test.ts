@@ -54,7 +54,7 @@ test("a new commit index is done at once, but never before an earlier write", as
   assert.equal(done, 2);
 });
 
-/** A writer whose disk keeps the order of appends. Each Ready has its number as its commit index. */
+/** A writer whose disk keeps the order of appends. The commit indexes number the Readys. */
 function onSlowDisk() {
   const durable = new Set<number>();
   const [appends, installs]: [(() => void)[], (() => void)[]] = [[], []];
@@ -80,7 +80,7 @@ function onSlowDisk() {
   return { writer, durable, seen, endOldest: () => (appends.shift() ?? installs.shift())?.() };
 }
 
-test("any writes end in their order and when they are durable, and none overlaps a snapshot", async () => {
+test("writes end in order and only when durable, and none overlaps a snapshot", async () => {
   const prng = new Prng(1);
   const { writer, durable, seen, endOldest } = onSlowDisk();
   let [begun, ended] = [0, 0];

@@ -141,7 +141,7 @@ export const entriesAreSynced = rule<Sent>(
 );
 
 export const isOnlyChange = rule<OfEntry>(
-  "a leader appends a change of the members only when it has applied all earlier ones (thesis §4.1)",
+  "a leader appends a change of the members only when earlier ones are applied (thesis §4.1)",
   ({ member, entry }) => {
     for (let at = member.raftStatus().applied + 1; at < entry.index; at++) {
       if (member.raftLog.entry(at)!.type !== ENTRY_TYPE.normal) return false;
