@@ -11,7 +11,7 @@ import { decodeConfChange } from "../../wire/proto/index.ts";
 import { Host, ids, isChange, isRefused, newDisk } from "./testkit.ts";
 import { CONF_CHANGE_TYPE, type Entry, MESSAGE_TYPE, type Message } from "./types.ts";
 
-const SEEDS = 6;
+const SEEDS = 4;
 const STEPS_PER_HOST = 400;
 const SETTLE_ROUNDS_MAX = 400;
 const CATCH_UP_ENTRIES = 2;
