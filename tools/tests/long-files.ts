@@ -110,7 +110,7 @@ const WITH_MUCH_WORK: readonly string[] = [
   "src/storage/disk/wal-faults.test.ts",
   "src/storage/mvcc/store-large.test.ts",
   "src/storage/mvcc/store-places.test.ts",
-  "src/storage/mvcc/watch/hub-property.test.ts",
+  "src/storage/mvcc/watch/random/long-runs.test.ts",
   "src/wire/grpc/large-requests.test.ts",
   "src/wire/http2/floods.test.ts",
   "src/wire/tls/verdict.test.ts",

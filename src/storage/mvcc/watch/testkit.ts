@@ -44,6 +44,8 @@ export class NaiveStore implements History {
   readonly log: Row[] = [];
   /** The changes that compaction has left. */
   #rows: Row[] = [];
+  /** The rows that each `replace` has left to the scans that were under way. */
+  readonly #replaced: Row[][] = [];
   #live = new Map<string, Pair>();
   currentRevision = 1;
   compactedRevision = -1;
@@ -101,18 +103,24 @@ export class NaiveStore implements History {
     });
   }
 
+  /** As when a snapshot is installed, scans that have begun see no later change. */
+  replace(): void {
+    this.#replaced.push([...this.#rows]);
+  }
+
   scan(fromMain: number): HistoryScan {
+    const generation = this.#replaced.length;
     return new NaiveScan(fromMain, () => {
       this.#touch();
       this.reads++;
-      return this.#rows;
+      return this.#replaced[generation] ?? this.#rows;
     });
   }
 
-  previousOf(key: Uint8Array, revision: number): Uint8Array | undefined {
+  previousOf(key: Uint8Array, revision: number, oldest?: number): Uint8Array | undefined {
     this.#touch();
     this.lookups++;
-    if (revision - 1 < this.compactedRevision) return undefined;
+    if (revision - 1 < (oldest ?? this.compactedRevision)) return undefined;
     const name = bytesToText(key);
     const row = this.#rows.findLast((row) => row.key === name && row.main < revision);
     return row?.pair === undefined ? undefined : encodeRow(row);
