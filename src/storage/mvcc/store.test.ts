@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesToText, Prng, textToBytes } from "../../common/base/index.ts";
+import { bytesToText, EMPTY_BYTES, Prng, textToBytes } from "../../common/base/index.ts";
+import { withSliceOf } from "../../common/base/testkit.ts";
+import { COMPARE_RESULT, COMPARE_TARGET } from "../../wire/proto/index.ts";
+import { KeyTable } from "./key-index/key-table.ts";
+import { LivenessLog } from "./key-index/liveness-log.ts";
+import { RowSlab } from "./key-index/row-slab.ts";
 import { decodeKeyValue } from "./records/key-value.ts";
 import type { RangeQuery, RangeResult } from "./range/range.ts";
 import type { RevisionRefusal } from "./store-state.ts";
@@ -9,6 +14,7 @@ import { encodeRecord, type ModelPair, ModelStore, TestFile } from "./testkit.ts
 import type { WriteTxn } from "./txn.ts";
 
 const KEYS = ["a", "a\0", "a\0\0", "aa", "ab", "abc", "b", "c", "ca", "cb", "d", "da"];
+const ALL = { key: textToBytes("\0"), rangeEnd: textToBytes("\0") };
 
 function modelPair(encoded: Uint8Array): ModelPair {
   const { key, value, modRevision, createRevision, version, lease } = decodeKeyValue(encoded);
@@ -49,6 +55,8 @@ class Play {
   #asked: { revision: number; previous: number; isHashed: boolean }[] = [];
   #hashes = new Map<number, { hash: number; compactRevision: number }>();
   #marksAgree = true;
+  /** Records that the running compaction has removed, and those that interrupted ones have. */
+  #removed = { running: 0, interrupted: 0 };
 
   constructor(seed: number) {
     this.prng = new Prng(seed);
@@ -78,6 +86,38 @@ class Play {
     else moves[this.prng.below(moves.length)]!();
     assert.equal(this.store.currentRevision, this.model.currentRevision);
     assert.equal(this.store.compactedRevision, this.model.compactedRevision);
+  }
+
+  /** Begins reads, and lets writes and a compaction at or near their revision overtake them. */
+  race(): void {
+    for (let i = 0; i < 4; i++) this.write();
+    const revision = this.model.currentRevision - this.prng.below(4);
+    const begin = [
+      () => this.beginRange({ ...this.request(), ...ALL, revision }),
+      () => this.beginRange({ ...ALL, revision, countOnly: true }),
+      () => this.beginRange({ ...ALL, revision, sortTarget: this.prng.below(5), sortOrder: 2 }),
+      () => this.beginCompare(revision),
+      () => this.beginHash(),
+    ];
+    // One read that delays the compaction would hide another that fails to.
+    for (const one of this.prng.oneIn(2) ? begin.slice(0, 3) : [begin[this.prng.below(5)]!]) one();
+    for (let i = this.prng.below(12); i > 0; i--) this.advanceRead();
+    this.write();
+    this.compact(this.prng.oneIn(2) ? revision : this.model.currentRevision);
+    for (let i = this.prng.below(200); i > 0 && this.#asked.length > 0; i--) {
+      this.advanceCompaction();
+      if (this.prng.oneIn(15)) this.write();
+    }
+    this.write();
+    while (this.#reads.length > 0) this.advanceRead();
+    for (let i = this.prng.below(100); i > 0; i--) this.advanceCompaction();
+    if (this.prng.oneIn(3)) this.restart();
+    this.checkIntact();
+    while (this.#asked.length > 0) this.advanceCompaction();
+    for (let at = this.model.compactedRevision; at <= this.model.currentRevision; at++) {
+      this.beginRange({ ...ALL, revision: at, countOnly: this.prng.oneIn(2) });
+    }
+    while (this.#reads.length > 0) this.advanceRead();
   }
 
   key(): string {
@@ -130,9 +170,8 @@ class Play {
     // Reads between the slices see none of the deletions.
     const deleted = this.file.run(slices, () => {
       assert.equal(this.store.currentRevision, revision);
-      const everything = { key: textToBytes("\0"), rangeEnd: textToBytes("\0") };
-      const result = plain(this.file.run(this.store.range(everything)));
-      assert.deepEqual(result, this.model.range(everything));
+      const result = plain(this.file.run(this.store.range(ALL)));
+      assert.deepEqual(result, this.model.range(ALL));
     });
     assert.equal(deleted, expected.length);
     const rest = this.file.call(() => txn.get(textToBytes(key)));
@@ -177,12 +216,26 @@ class Play {
     };
   }
 
-  beginRange(): void {
-    const request = this.request();
+  beginRange(request = this.request()): void {
     const expected = this.model.range(request);
     const check = (outcome: unknown) =>
       assert.deepEqual(plain(outcome as RangeResult | RevisionRefusal), expected);
     this.#begin(this.store.range(request), check);
+  }
+
+  /** Asks whether no key was last written at some revision, which one late key may refute. */
+  beginCompare(revision: number): void {
+    if (revision < this.model.compactedRevision) return;
+    const number = Math.max(1, revision + 1 - this.prng.below(4));
+    const operand = { unionField: 6, number, lease: 0n, value: EMPTY_BYTES };
+    const compare = {
+      ...ALL,
+      ...operand,
+      target: COMPARE_TARGET.mod,
+      result: COMPARE_RESULT.notEqual,
+    };
+    const expected = this.model.at(revision).every(({ main }) => main !== number);
+    this.#begin(this.store.holds(compare, revision), (holds) => assert.equal(holds, expected));
   }
 
   beginHash(): void {
@@ -222,8 +275,7 @@ class Play {
     read.check(value);
   }
 
-  compact(): void {
-    const revision = this.revision();
+  compact(revision = this.revision()): void {
     const refusal = this.file.call(() => this.store.compact(revision));
     const { compactedRevision, currentRevision } = this.model;
     if (revision <= compactedRevision) return assert.equal(refusal, "compacted");
@@ -238,6 +290,7 @@ class Play {
     assert.equal(this.store.compactionsPending, this.#asked.length);
     const [job] = this.#asked;
     if (job === undefined) return;
+    this.store.onRemove = () => this.#removed.running++;
     this.#compaction ??= this.store.runCompaction();
     const { done, value } = this.#compaction.next();
     if (!done) {
@@ -256,7 +309,8 @@ class Play {
     this.#hashes = new Map([...this.#hashes].toSorted(([a], [b]) => a - b).slice(-10));
     const { deleted, hash: actualHash } = value as { deleted: number; hash: unknown };
     assert.deepEqual(actualHash, expectedHash);
-    assert.equal(deleted, this.model.compact(revision));
+    assert.equal(this.#removed.interrupted + deleted, this.model.compact(revision));
+    this.#removed = { running: 0, interrupted: 0 };
   }
 
   checkScan(): void {
@@ -280,6 +334,15 @@ class Play {
     );
   }
 
+  /** Delayed watchers read below the compacted revision, as far as the store says it is intact. */
+  checkIntact(): void {
+    const from = this.store.intactRevision + 1;
+    const scan = this.store.scan(from);
+    let count = 0;
+    while (this.file.call(() => scan.next())) count++;
+    assert.equal(count, this.model.records.filter(({ main }) => main >= from).length);
+  }
+
   checkPrevious(): void {
     const [key, revision] = [this.key(), this.revision()];
     const pair = this.file.call(() => this.store.previousOf(textToBytes(key), revision));
@@ -294,6 +357,7 @@ class Play {
     for (const { slices } of this.#reads) slices.return(undefined);
     this.#reads = [];
     this.#compaction = undefined;
+    this.#removed = { running: 0, interrupted: this.#removed.interrupted + this.#removed.running };
     this.file.commit();
     this.file.reopen();
     const leases = new Map<string, bigint>();
@@ -323,6 +387,27 @@ test("the store does what a list of all records does: writes, ranges, hashes, co
         play.step();
       } catch (error) {
         throw new Error(`seed ${seed}, step ${i}`, { cause: error });
+      }
+    }
+  }
+});
+
+test("the same with slices of one step, and an index that behaves like a large one", (t) => {
+  const prng = new Prng(1);
+  for (const { prototype } of [KeyTable, RowSlab]) {
+    t.mock.getter(prototype, "isSparse", () => prng.oneIn(2));
+  }
+  const { entriesSince } = LivenessLog.prototype;
+  t.mock.method(LivenessLog.prototype, "entriesSince", function (this: LivenessLog, at: number) {
+    return prng.oneIn(3) ? undefined : entriesSince.call(this, at);
+  });
+  for (let seed = 0; seed < 12; seed++) {
+    const play = new Play(seed);
+    for (let i = 0; i < 15; i++) {
+      try {
+        withSliceOf(1, () => play.race());
+      } catch (error) {
+        throw new Error(`seed ${seed}, race ${i}`, { cause: error });
       }
     }
   }
