@@ -63,6 +63,45 @@ serverTest(
 
 for (const method of [Lock, RPC.Election.Campaign] as Method<object, object>[]) {
   serverTest(
+    `${method.path} keeps the place of a key that was rewritten`,
+    async ({ leader, sleep }) => {
+      await grant(leader, 1n, 2n);
+      await leader.call(method, { name, lease: 1n });
+      const second = leader.open(method, { name, lease: 2n });
+      await sleep(10);
+      await leader.put("l/1", "a new value", 1n);
+      const again = [1n, 2n].map((lease) => leader.open(method, { name, lease }));
+      await sleep(10);
+      assert.deepEqual(
+        [...again, second].map(({ outcome }) => outcome),
+        ["ok", "open", "open"],
+      );
+    },
+  );
+
+  serverTest(
+    `${method.path} notices a release just before its watch`,
+    async ({ leader, sleep }) => {
+      const { key } = await leader.call(Lock, { name });
+      const late = mock.method(
+        LocalClient.prototype,
+        "watch",
+        async function (
+          this: LocalClient,
+          ...args: Parameters<LocalClient["watch"]>
+        ): Promise<unknown> {
+          late.mock.restore();
+          await leader.call(Unlock, { key });
+          return this.watch(...args);
+        },
+      );
+      const waiting = leader.open(method, { name });
+      await sleep(50);
+      assert.equal(waiting.outcome, "ok");
+    },
+  );
+
+  serverTest(
     `${method.path} leaves no lease when its key is refused`,
     async ({ leader, setPolicy, sleep }) => {
       await setPolicy("p", { prefix: "full/", maxKeys: 0 });
