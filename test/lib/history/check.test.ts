@@ -277,3 +277,14 @@ test("a watch must obey its filter, and get the right previous pairs", () => {
   const wrong = watch(first, { ...second, previous: second.pair! });
   assert.match(violations(operations, wrong), /was not there before/);
 });
+
+test("a previous pair that a watch has asked for may be missing only after a compaction", () => {
+  const operations = [put("a", "1", 2), put("a", "2", 3)];
+  const all = watch(pair("a", "1", 2), pair("a", "2", 3, 2));
+  const judge = (hasPreviousAfter: number): string => {
+    const messages = all.messages.map((message) => ({ ...message, hasPreviousAfter }));
+    return violations(operations, { ...all, messages });
+  };
+  assert.equal(judge(-1), "w: revision 3 lacks the previous pair of a");
+  assert.equal(judge(3), "");
+});

@@ -69,7 +69,7 @@ function byRevision(changes: readonly Change[]): Map<number, Change[]> {
 function checkWatch(watched: Watched, log: ChangeLog, say: Say): void {
   const { by } = watched;
   let told = watched.from - 1;
-  for (const { changes, bookmark } of watched.messages) {
+  for (const { changes, bookmark, hasPreviousAfter = Infinity } of watched.messages) {
     for (const [revision, group] of byRevision(changes)) {
       if (revision <= told) {
         say(`${by}: revision ${revision} came after ${told}`);
@@ -79,6 +79,7 @@ function checkWatch(watched: Watched, log: ChangeLog, say: Say): void {
         if (concerns(log, missed, watched)) say(`${by}: revision ${missed} was left out`);
       }
       checkGroup(watched, group, log, say);
+      if (revision > hasPreviousAfter) checkHasPrevious(watched, group, say);
       told = revision;
     }
     if (bookmark === undefined) continue;
@@ -110,6 +111,13 @@ function checkGroup(watched: Watched, group: readonly Change[], log: ChangeLog, 
   for (const { key, previous } of group) {
     if (previous === undefined || isDeepStrictEqual(previous, log.before(key, revision))) continue;
     say(`${watched.by}: ${JSON.stringify(previous)} was not there before revision ${revision}`);
+  }
+}
+
+function checkHasPrevious({ by }: Watched, group: readonly Change[], say: Say): void {
+  for (const { key, revision, pair, previous } of group) {
+    if (previous !== undefined || pair?.version === 1) continue;
+    say(`${by}: revision ${revision} lacks the previous pair of ${key}`);
   }
 }
 

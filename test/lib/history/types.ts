@@ -44,6 +44,8 @@ export type Write = (Put | ({ readonly kind: "delete" } & Span)) & {
 export interface Read extends Span {
   readonly kind: "range";
   readonly isSerializable?: boolean;
+  /** Whether it is sent as a RangeStream. Not in a transaction. */
+  readonly isStreamed?: boolean;
   /** A past revision to read at. */
   readonly revision?: number;
 }
@@ -122,6 +124,11 @@ export interface WatchMessage {
   readonly changes: readonly Change[];
   /** With this message, all events up to this revision have been sent. */
   readonly bookmark?: number;
+  /**
+   * Changes after this revision must come with the pairs that they replace. Set it only if the
+   * watch has asked for those, to a revision beyond which the sender had not compacted.
+   */
+  readonly hasPreviousAfter?: number;
 }
 
 export interface History {

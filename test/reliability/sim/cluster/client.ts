@@ -12,14 +12,17 @@ import {
   withReads,
   type Write,
 } from "../../../lib/history/index.ts";
+import { streamRange } from "../features/range-stream.ts";
 import type { Cluster } from "./cluster.ts";
 import { Dialer, type Reply, type World } from "./dialer.ts";
-import { encode, type Encoded, leaseOf, revisionOf } from "./encode.ts";
+import { encode, leaseOf, revisionOf } from "./encode.ts";
 
 const KEYS = 24;
 /** Keys that move between the leases of all clients. */
 const MOVING = { key: "l/m", end: "l/n" } as const;
 const MOVING_KEYS = 3;
+/** The keys with and without leases, which are mostly more than the first chunk takes. */
+const STREAMED: Read = { kind: "range", key: "k/", end: "l0", isStreamed: true };
 const LEASES_MAX = 4;
 const TIMEOUT_MS = 4000;
 const TRIES_MAX = 100;
@@ -149,7 +152,8 @@ export class Client {
     if (dice < 49) return { kind: "range", key: this.#key() };
     if (dice < 54) return this.#readOnlyTxn();
     if (dice < 58) return { kind: "range", key: this.#key(), isSerializable: true };
-    if (dice < 61) return { kind: "range", key: "k/", end: "k0" };
+    if (dice < 60) return { kind: "range", key: "k/", end: "k0" };
+    if (dice < 61) return STREAMED;
     if (dice < 65) return this.#oldRange();
     if (dice < 79) return this.#txn();
     if (dice < 84) return { kind: "delete", key: this.#key(), wantsPrevious };
@@ -271,9 +275,10 @@ export class Client {
   /** Compacts while ranges and a transaction read the same revisions. */
   async #race(): Promise<void> {
     const { revision } = this.#load;
-    const reads = [1, 2, 3].map(() =>
-      this.#perform({ kind: "range", key: "k/", end: "k0", revision }),
+    const reads = [false, false, true].map((isStreamed) =>
+      this.#perform({ kind: "range", key: "k/", end: "k0", revision, isStreamed }),
     );
+    reads.push(this.#perform(STREAMED));
     const puts = Array.from({ length: 8 }, () =>
       this.#perform({ kind: "put", key: this.#key(), value: this.#value() }),
     );
@@ -335,7 +340,7 @@ export async function perform(
   const before = count % 2 === 0 ? [] : load.unknownLeases;
   const outcome = await (request.kind === "renew"
     ? dialer.renew(machine, [...before, leaseOf(request.lease)], timeoutMs).then(renewalOf)
-    : ask(dialer, machine, encode(request), timeoutMs));
+    : ask(dialer, machine, request, timeoutMs));
   operation.endedAt = clock.now;
   if ("code" in outcome) {
     say(dialer.name, `is refused ${request.kind}: ${outcome.code} ${outcome.message}`);
@@ -364,9 +369,13 @@ export async function insist(
 async function ask(
   dialer: Dialer,
   machine: string,
-  { path, bytes, decode }: Encoded,
+  request: Exclude<Request, { kind: "renew" }>,
   timeoutMs: number,
 ): Promise<Answer | Reply> {
+  if (request.kind === "range" && request.isStreamed) {
+    return streamRange(dialer, machine, request, timeoutMs);
+  }
+  const { path, bytes, decode } = encode(request);
   const reply = await dialer.ask(machine, path, bytes, timeoutMs);
   return reply.code === 0 && reply.body !== undefined ? decode(reply.body) : reply;
 }

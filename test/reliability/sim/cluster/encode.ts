@@ -137,7 +137,7 @@ function opOf(step: Step): Init<api.RequestOp> {
   return step.kind === "put" ? { requestPut: putOf(step) } : { requestDeleteRange: spanOf(step) };
 }
 
-function rangeOf(read: Read): Init<api.RangeRequest> {
+export function rangeOf(read: Read): Init<api.RangeRequest> {
   const { isSerializable: serializable = false, revision = 0 } = read;
   return { ...spanOf(read), serializable, revision };
 }
@@ -161,7 +161,7 @@ export function revisionOf({ header }: { header?: api.ResponseHeader | undefined
   return header!.revision;
 }
 
-function pairOf(kv: api.KeyValue): Pair {
+export function pairOf(kv: api.KeyValue): Pair {
   return {
     key: bytesToKey(kv.key),
     value: bytesToKey(kv.value),

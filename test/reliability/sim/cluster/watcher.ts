@@ -1,7 +1,7 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import { api, decodeMessage, encodeMessage, type Init } from "../../../../src/wire/proto/index.ts";
 import type { Change, Span, WatchMessage, Watched } from "../../../lib/history/index.ts";
-import type { ClientCall } from "./call.ts";
+import type { ClientCall, Host } from "./call.ts";
 import { Dialer, type World } from "./dialer.ts";
 import { changeOf, revisionOf, spanOf } from "./encode.ts";
 
@@ -18,7 +18,7 @@ export interface WatcherOptions extends Span {
   /** Returns the first revision to watch; 0 for the next one. */
   readonly from: () => number;
   readonly hasFragments: boolean;
-  /** Whether the client stops reading now and then. */
+  /** Whether the client stops reading now and then, and asks for previous pairs. */
   readonly isSlow: boolean;
 }
 
@@ -72,14 +72,14 @@ export class Watcher {
 
   #connect(): void {
     const { clock, machines, say } = this.#options.world;
-    const machine = machines[this.#random.below(machines.length)]!.name;
+    const { name: machine, host } = machines[this.#random.below(machines.length)]!;
     say(this.#dialer.name, `watches ${machine} from ${this.#next}`);
     this.#heardAt = clock.now;
     this.#fragments = [];
     let isCurrent = true;
     const call = this.#dialer.open(machine, "/etcdserverpb.Watch/Watch", {
       message: (bytes) => {
-        if (isCurrent) this.#receive(bytes);
+        if (isCurrent) this.#receive(bytes, host!);
       },
       end: ({ code, message }) => {
         isCurrent = false;
@@ -99,7 +99,7 @@ export class Watcher {
     this.#call?.write(encodeMessage(api.WatchRequest, request));
   }
 
-  #receive(bytes: Uint8Array): void {
+  #receive(bytes: Uint8Array, { member }: Host): void {
     const answer = decodeMessage(api.WatchResponse, bytes);
     const { clock } = this.#options.world;
     this.#heardAt = clock.now;
@@ -109,7 +109,10 @@ export class Watcher {
     if (answer.fragment) return;
     const changes = this.#fragments;
     this.#fragments = [];
-    this.#tell({ at: clock.now, changes, bookmark: revisionOf(answer) });
+    // Within one process, the compacted revision has only grown since the events were read.
+    const compacted = member?.state.store.compactedRevision ?? Infinity;
+    const hasPreviousAfter = this.#options.isSlow ? compacted : Infinity;
+    this.#tell({ at: clock.now, changes, bookmark: revisionOf(answer), hasPreviousAfter });
   }
 
   /** A watch without a start revision begins after the revision of its confirmation. */
