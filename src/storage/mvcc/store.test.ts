@@ -110,7 +110,8 @@ class Play {
     }
     this.write();
     while (this.#reads.length > 0) this.advanceRead();
-    for (let i = this.prng.below(100); i > 0; i--) this.advanceCompaction();
+    const removed = this.prng.below(8);
+    while (this.#asked.length > 0 && this.#removed.running < removed) this.advanceCompaction();
     if (this.prng.oneIn(3)) this.restart();
     this.checkIntact();
     while (this.#asked.length > 0) this.advanceCompaction();
