@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { deferred } from "../../common/base/index.ts";
 import { type FileIo, nodeFileIo } from "./file-io.ts";
 import { SegmentFile, type SegmentPort } from "./segment-file.ts";
 
@@ -113,4 +114,18 @@ test("no write blocks the event loop if the owner of the log forbids it", async 
     assert.deepEqual(new Uint8Array(readFileSync(path)), SMALL);
   };
   await onSegment(io, write, { mayBlock: () => false });
+});
+
+test("zeros and records share no descriptor, since each hears of a failed sync once", async () => {
+  const [ofZeros, ofRecords] = [deferred<number>(), deferred<number>()];
+  const write: FileIo["write"] = async (fd, bytes) => {
+    (bytes[0] === 0 ? ofZeros : ofRecords).resolve(fd);
+    return bytes.length;
+  };
+  const work = async (segment: SegmentFile): Promise<void> => {
+    await segment.write(SMALL);
+    segment.prepare(1);
+    assert.notEqual(await ofZeros.promise, await ofRecords.promise);
+  };
+  await onSegment({ ...nodeFileIo, write }, work, { mayBlock: () => false });
 });

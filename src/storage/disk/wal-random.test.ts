@@ -3,11 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { StoredLog } from "../../../test/reliability/sim/claims/stored-log.ts";
 import { DIR, drawSurvival, isOfDisk, newDisk } from "../../../test/reliability/sim/data-dir.ts";
-import type { Disk } from "../../../test/reliability/sim/disk.ts";
+import { type Disk, SimFile } from "../../../test/reliability/sim/disk.ts";
 import { DiskCalls } from "../../../test/reliability/sim/disk-calls.ts";
 import { SimTime } from "../../../test/reliability/sim/member/time.ts";
 import { deferred, Prng } from "../../common/base/index.ts";
 import { EMPTY_CONF_STATE, type Entry, type HardState } from "../../wire/proto/index.ts";
+import { MemoryFiles } from "./memory-files.ts";
+import { SegmentFile } from "./segment-file.ts";
 import { createWal, openWal, type WalFiles, type WalOptions } from "./wal-files.ts";
 import { walExists } from "./wal-reader.ts";
 
@@ -54,6 +56,17 @@ class Writer {
   commit(): Promise<void> {
     const hardState = { ...this.position.hardState, commit: this.#drawCommit() };
     return this.#append([], hardState, { mustSync: false });
+  }
+
+  /** Records a snapshot of the member's own, and removes the segments before it. */
+  async compact(synced: StoredLog): Promise<void> {
+    const { commit: index, term: newest } = synced.hardState;
+    if (index <= this.position.snapshot.index) return;
+    let term = newest;
+    while (term > 0 && !synced.has({ index, term })) term--;
+    this.position = { ...this.position, snapshot: { index, term } };
+    await this.#wal.saveSnapshot({ index, term, confState: EMPTY_CONF_STATE });
+    await this.#wal.release(index);
   }
 
   #drawCommit(): number {
@@ -142,6 +155,7 @@ async function live(disk: Disk, promises: Position[], random: Prng): Promise<Dis
     for (let step = 0; step < STEPS; step++) {
       const written = write().catch(fail);
       if (random.oneIn(4)) writer.commit().catch(fail);
+      if (random.oneIn(3)) writer.compact(synced).catch(fail);
       if (random.oneIn(2)) await written;
     }
     await wal.close();
@@ -162,4 +176,51 @@ test("a log has synced all that it acknowledges, and opens with it after any fau
       });
     }
   }
+});
+
+test("a start syncs all entries of a failed write, however long it was", async () => {
+  const [disk, time] = [newDisk(), new SimTime(1)];
+  const fault = { nth: 3, how: "EIO", of: /^write/ } as const;
+  const io = new DiskCalls({ disk, time, seed: 1, fault, onEnd: assert.fail, isBrief: true });
+  const withoutZeros = { now: () => time.now(), sleep: () => deferred<void>().promise };
+  const options = { io, directory: DIR.wal, time: withoutZeros };
+  const wal = await time.run(createWal(options, { nodeId: 1n, clusterId: 2n }));
+  const hardState = { term: 1, vote: 0n, commit: 1 };
+  const append = (entry: Entry): Promise<void> =>
+    time.run(wal.append({ entries: [entry], hardState, mustSync: true }));
+  await append(entryOf(1, 1));
+  await assert.rejects(append({ ...entryOf(2, 1), data: Buffer.alloc(1_200_000, 1) }), isOfDisk);
+  assert.equal((await time.run(openWal(options))).lastIndex, 2);
+  assert.equal(new StoredLog(disk, "synced").last.index, 2);
+});
+
+test("zeros race with no record, wherever the prepared space ends", async () => {
+  const [path, record] = [`${DIR.snap}/segment`, Buffer.alloc(16, 1)];
+  for (let preparedBytes = 0; preparedBytes <= 3 * record.length; preparedBytes += 8) {
+    const [disk, time] = [newDisk(), new SimTime(1, assert.ifError)];
+    time.callMs = (): number => 100;
+    disk.place(path, new SimFile(preparedBytes));
+    const io = new DiskCalls({ disk, time, seed: 1, fault: undefined, onEnd: assert.fail });
+    const port = { io, time, warn: assert.fail, mayBlock: () => false };
+    const at = { path, position: 0, create: false, segmentBytes: 1024 };
+    const segment = await time.run(SegmentFile.open(port, at));
+    // The zeros begin during the first write, and end after it.
+    segment.prepare(1024);
+    for (let count = 0; count < 3; count++) await time.run(segment.write(record));
+    await time.run(segment.close());
+    assert.equal(disk.file(path).bytes(0, 1024, "synced").indexOf(0), 3 * record.length);
+  }
+});
+
+test("a segment that ends with an own snapshot stays while its entries are needed", async () => {
+  const options = { io: new MemoryFiles(), directory: "/wal", segmentBytes: 1, segmentsKept: 1 };
+  const wal = await createWal(options, { nodeId: 1n, clusterId: 2n });
+  const entries = [1, 2, 3, 4, 5].map((index) => entryOf(index, 1));
+  await wal.append({ entries, hardState: { term: 1, vote: 0n, commit: 5 }, mustSync: true });
+  for (const index of [1, 2, 3, 4]) {
+    await wal.saveSnapshot({ index, term: 1, confState: EMPTY_CONF_STATE });
+    await wal.release(index);
+  }
+  await wal.close();
+  assert.equal((await openWal(options)).lastIndex, 5);
 });
