@@ -61,9 +61,12 @@ function newWorld({ wants = true, storedIndex = INDEX } = {}) {
     state: { appliedIndex: 5, replaceWith: () => (done.push("the state is it"), () => false) },
     db: { replaceWith: () => {} },
     storage: { applySnapshot: note("raft goes on from it") },
-    pages: { flush: noteLater("the old file is written"), restart: () => {} },
-    compactor: { restart: () => {} },
-    logSnapshotter: { settled: noteLater("the old record is made"), restart: () => {} },
+    pages: { flush: noteLater("the old file is written"), restart: note("commits restart") },
+    compactor: { restart: note("compactions restart") },
+    logSnapshotter: {
+      settled: noteLater("the old record is made"),
+      restart: note("records restart"),
+    },
     applier: { alone: (work: () => Promise<void>) => work() },
     isStopped: () => false,
     diskMonitor: {},
@@ -88,7 +91,7 @@ test("a snapshot takes the place of the state in an order that a crash may end a
   const { snapshots, done } = newWorld();
   await receive(snapshots);
   await snapshots.install(SNAPSHOT, HARD_STATE);
-  assert.deepEqual(done.slice(0, 10), [
+  assert.deepEqual(done.slice(0, 13), [
     "written",
     "received",
     "the old file is written",
@@ -97,7 +100,10 @@ test("a snapshot takes the place of the state in an order that a crash may end a
     "the file has the name",
     "reads come from the file",
     "the state is it",
+    "commits restart",
     "raft goes on from it",
+    "records restart",
+    "compactions restart",
     "installed",
   ]);
 });
