@@ -36,13 +36,13 @@ serverTest(
 );
 
 serverTest("a caller whose lease has ended does not get the lock", async ({ leader, sleep }) => {
-  await grant(leader, 1n);
+  await grant(leader, 1n, 2n);
   const { key } = await leader.call(Lock, { name });
-  const late = leader.outcome(Lock, { name, lease: 1n });
+  const calls = [1n, 2n].map((lease) => leader.outcome(Lock, { name, lease }));
   await sleep(10);
   await leader.call(RPC.Lease.LeaseRevoke, { ID: 1n });
   await leader.call(Unlock, { key });
-  assert.equal(await late, "mutex: session is expired");
+  assert.deepEqual(await Promise.all(calls), ["mutex: session is expired", "ok"]);
   assert.deepEqual(await leader.open(Lock, { name, lease: 1n }).over, {
     ...fail("leaseNotFound"),
     code: CODE.unknown,
