@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -9,6 +9,11 @@ import { SegmentFile, type SegmentPort } from "./segment-file.ts";
 
 const SMALL = new Uint8Array(300).fill(7);
 
+function portOf(io: FileIo): SegmentPort {
+  const time = { now: () => performance.now(), sleep: async () => {} };
+  return { io, time, warn: () => {}, mayBlock: () => true };
+}
+
 async function onSegment(
   io: FileIo,
   work: (segment: SegmentFile, path: string) => Promise<void>,
@@ -17,9 +22,7 @@ async function onSegment(
   const parent = mkdtempSync(join(tmpdir(), "segment-"));
   const path = join(parent, "s.wal");
   const at = { path, position: 0, create: true, segmentBytes: 1 << 20 };
-  const time = { now: () => performance.now(), sleep: async () => {} };
-  const usual = { io, time, warn: () => {}, mayBlock: () => true };
-  const segment = await SegmentFile.open({ ...usual, ...port }, at);
+  const segment = await SegmentFile.open({ ...portOf(io), ...port }, at);
   try {
     await work(segment, path);
   } finally {
@@ -128,4 +131,28 @@ test("zeros and records share no descriptor, since each hears of a failed sync o
     assert.notEqual(await ofZeros.promise, await ofRecords.promise);
   };
   await onSegment({ ...nodeFileIo, write }, work, { mayBlock: () => false });
+});
+
+test("the length is stored again on a full disk whose files have no holes", async () => {
+  const parent = mkdtempSync(join(tmpdir(), "segment-"));
+  const path = join(parent, "s.wal");
+  const content = new Uint8Array(4096);
+  content.set(SMALL);
+  writeFileSync(path, content);
+  const lengths: number[] = [];
+  const truncate: FileIo["truncate"] = (fd, length) => {
+    lengths.push(length);
+    if (length <= content.length) return nodeFileIo.truncate(fd, length);
+    return Promise.reject(Object.assign(new Error("no space"), { code: "ENOSPC" }));
+  };
+  const at = { path, position: SMALL.length, create: false, segmentBytes: content.length };
+  const segment = await SegmentFile.open(portOf({ ...nodeFileIo, truncate }), at);
+  try {
+    await segment.syncLength();
+    assert.equal(new Set(lengths).size, 2);
+    assert.deepEqual(new Uint8Array(readFileSync(path)), content);
+  } finally {
+    await segment.close();
+    rmSync(parent, { recursive: true });
+  }
 });

@@ -180,7 +180,9 @@ export class SegmentFile {
    * failed sync it may be only in memory, and writes within it do not store it. Throws DiskError.
    */
   async syncLength(): Promise<void> {
-    for (const length of [this.#prepared + 8, this.#prepared]) {
+    // Without sparse files, growth needs a free block. So zeros are cut instead, if some will stay.
+    const change = this.#prepared - this.position >= 16 ? -8 : 8;
+    for (const length of [this.#prepared + change, this.#prepared]) {
       await orDiskError(this.#io.truncate(this.#fd, length), { path: this.path, doing: "resize" });
     }
     await this.#sync();
