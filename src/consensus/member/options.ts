@@ -72,8 +72,8 @@ export interface MemberOptions {
   readonly db: Db;
   readonly ports: Ports;
   /**
-   * The number from which request ids count up. It comes from the wall clock, so that two runs of a
-   * member use different ids.
+   * The number below 2^48 from which request ids count up. Late answers and entries of an earlier
+   * run must match no id of this one, so it is random. etcd takes the wall clock, which can repeat.
    */
   readonly firstSequence: number;
   /** The index of the newest snapshot record of the log. */

@@ -161,7 +161,7 @@ async function boot(
     state,
     db,
     ports,
-    firstSequence: (Math.floor(host.wallMs()) % 2 ** 40) * 256,
+    firstSequence: host.random(2 ** 24) * 2 ** 24 + host.random(2 ** 24),
     snapshotIndex,
     unsendableIndex: found.unsendableIndex,
     snapshotData: v2StoreJson,

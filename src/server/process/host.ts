@@ -22,12 +22,9 @@ export interface Host {
   readonly time: TimePort;
   /** Tells a member that serves whether it is starved of CPU time. */
   readonly cpu?: CpuPort;
-  /**
-   * Milliseconds since 1970, with a fraction. Request ids start from this time, so no two runs
-   * share any.
-   */
+  /** Milliseconds since 1970, with a fraction. */
   readonly wallMs: () => number;
-  /** A whole number in [0, bound). */
+  /** A whole number in [0, bound). Request ids start from such, so each run needs others. */
   readonly random: (bound: number) => number;
   /** Bytes after which a segment of the log is finished. */
   readonly segmentBytes: number;

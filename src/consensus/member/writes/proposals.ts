@@ -86,7 +86,7 @@ const LEFT_WAIT_MS = 500;
 export interface ProposalOptions {
   /** The low 16 bits of the member id. Every request id begins with them. */
   readonly member: number;
-  /** The first sequence number: wall-clock milliseconds shifted by 8 bits (etcd: `pkg/idutil`). */
+  /** The sequence numbers count up from this one. */
   readonly firstSequence: number;
   /**
    * The size limit of a request. The timestamp does not count, so a request that fits in etcd fits

@@ -1,4 +1,4 @@
-import { deferred } from "../../../../src/common/base/index.ts";
+import { deferred, Prng } from "../../../../src/common/base/index.ts";
 import type { Member } from "../../../../src/consensus/member/index.ts";
 import { Logger } from "../../../../src/common/observe/index.ts";
 import { bootIn } from "../../../../src/server/data-dir/boot.ts";
@@ -148,6 +148,7 @@ async function begin(world: {
   opened: () => void;
 }): Promise<Life> {
   const { time, calls, ledger, seed, die } = world;
+  const random = new Prng(seed + 0x10000 * ledger.lives++);
   let revision = 0;
   const { member, store } = await bootIn(
     DIR,
@@ -168,9 +169,9 @@ async function begin(world: {
       io: calls,
       lock: async () => {},
       time,
-      // Each process begins in another second.
-      wallMs: () => 1_700_000_000_000 + ledger.lives++ * 1000,
-      random: (bound) => seed % bound,
+      // Nothing may rely on a wall clock that differs between two processes.
+      wallMs: () => 1_700_000_000_000,
+      random: (bound) => random.below(bound),
       segmentBytes: SEGMENT_BYTES,
       pageGrowthBytes: PAGE_GROWTH_BYTES,
       reads: randomReads(seed),

@@ -10,6 +10,13 @@ export const RELEASED_PLANTS: readonly Plant[] = [
     "time.now()",
   ),
   plant(
+    "ids-from-wall-clock",
+    "a read takes the index of an earlier process that has started at the same time of day",
+    "server/data-dir/boot.ts",
+    "host.random(2 ** 24) * 2 ** 24 + host.random(2 ** 24)",
+    "(Math.floor(host.wallMs()) % 2 ** 40) * 256",
+  ),
+  plant(
     "proposal-posted-twice",
     "a forwarded write is posted again when its connection breaks",
     "consensus/peer/pipeline.ts",
