@@ -133,7 +133,7 @@ test("a message of an older term changes nothing, and only some get an answer", 
     ["app", ["AppResp>2"]],
     ["heartbeat", ["AppResp>2"]],
     ["preVote", ["PreVoteResp>2!"]],
-    ["vote", []],
+    ["vote", ["VoteResp>2!"]],
     ["timeoutNow", []],
   ] as const) {
     const { raft, receive } = follower();

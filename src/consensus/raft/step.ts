@@ -111,8 +111,10 @@ function handleOlderTerm(raft: Raft, m: Message): void {
     // vote requests while they have a leader. The answer tells the leader that term. Otherwise this
     // member could never rejoin.
     raft.send(message({ type: MESSAGE_TYPE.appResp, to: m.from }));
-  } else if (type === MESSAGE_TYPE.preVote) {
-    // The refusal tells the term to a candidate that has a lower term and a longer log.
+  } else if (type === MESSAGE_TYPE.preVote || (type === MESSAGE_TYPE.vote && preVote === true)) {
+    // The refusal tells the term to a candidate that has a lower term and a longer log. etcd only
+    // refuses a pre-vote. But this member's own pre-votes raise nobody's term, so a candidate
+    // without pre-vote would gain only one term with each timeout.
     rejectVote(raft, m);
   } else if (type === MESSAGE_TYPE.storageAppendResp) {
     handleStaleStorageResponse(raft, m);

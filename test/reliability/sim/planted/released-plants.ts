@@ -17,6 +17,13 @@ export const RELEASED_PLANTS: readonly Plant[] = [
     "(Math.floor(host.wallMs()) % 2 ** 40) * 256",
   ),
   plant(
+    "past-vote-ignored",
+    "a candidate without pre-vote never hears the later term of a voter that has it",
+    "consensus/raft/step.ts",
+    " || (type === MESSAGE_TYPE.vote && preVote === true)",
+    "",
+  ),
+  plant(
     "proposal-posted-twice",
     "a forwarded write is posted again when its connection breaks",
     "consensus/peer/pipeline.ts",
