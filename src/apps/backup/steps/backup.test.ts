@@ -18,6 +18,17 @@ test("the backup of etcd follows the log within 10 s after the move to quord", (
   assert.deepEqual([mode, revision, gaps], ["following", 2, 0]);
 });
 
+test("a snapshot of etcd with the same index and a higher revision begins a timeline", () => {
+  const fixture = new Fixture(["etcd"]);
+  fixture.pass(HOUR);
+  fixture.write();
+  fixture.pass(6 * HOUR);
+  fixture.bump = 1_000_000;
+  fixture.pass(6 * HOUR);
+  const timelines = fixture.snapshots.map(({ run }) => run.timeline);
+  assert.deepEqual(timelines, ["run 1", "run 1", "run 2"]);
+});
+
 test("after the move back to etcd, a snapshot is taken at once, and then at the interval", () => {
   const fixture = new Fixture(["quord"]);
   fixture.pass(MINUTE, { isBusy: true });

@@ -181,16 +181,17 @@ export class Snapshotter {
     const { index, revision } = file;
     // Another server may have reached the same index and revision.
     const isRelated = compareChanges(file.identity, this.#identity).different === 0;
-    if (isRelated && index === base?.index && revision === base.revision && !needsSnapshot) {
+    const isAtBase = index === base?.index && revision === base.revision;
+    if (isRelated && isAtBase && !needsSnapshot) {
       logger.info("nothing has changed since the last snapshot", { revision });
       this.#noteComplete(request, file);
       this.#dueMs = request.askedMs + settings.snapshotIntervalMs;
       return this.drop(file);
     }
-    // A lower index or revision means that the cluster was restored, so a new timeline begins.
+    // Only a restore lowers the index or the revision, or raises the revision without the index.
+    const isLater = base && index > base.index && revision >= base.revision;
     const run = this.#writer?.run;
-    const goesOn =
-      base && run?.id === base.run.id && index >= base.index && revision >= base.revision;
+    const goesOn = run?.id === base?.run.id && (isAtBase || isLater);
     if (run === undefined || !goesOn || !isRelated || run.keyId !== keyId) {
       this.#writer = settings.newWriter(request.clusterId);
     }

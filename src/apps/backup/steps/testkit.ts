@@ -35,6 +35,8 @@ export class Fixture {
   readonly backup: Backup;
   /** The timeline that the last retention had to keep. */
   sparedTimeline: string | undefined;
+  /** How far the revision of a snapshot is ahead of its index, as after a restore with a bump. */
+  bump = 0;
   #keyId = "old";
   #member = 0;
   #nextIndex = 0;
@@ -126,7 +128,8 @@ export class Fixture {
       case "identify":
         return { kind: "identified", clusterId: 1n };
       case "fetch": {
-        const file = { index, revision: index, timeMs: this.#clocks.wallMs, identity: NO_IDENTITY };
+        const revision = index + this.bump;
+        const file = { index, revision, timeMs: this.#clocks.wallMs, identity: NO_IDENTITY };
         return { kind: "fetched", file } as Event;
       }
       case "open":
