@@ -155,8 +155,12 @@ export class Judge {
     const startMs = times.at(-1)! - this.#env.retentionMs - pauseMs - MINUTE_MS;
     for (const { snapshots } of timelines) {
       const [oldest, ...later] = snapshots.filter(({ storedMs }) => storedMs! < startMs);
-      // A snapshot that was cut to nothing cannot take the place of an older one.
-      const isReplaced = later.some(({ bytes }) => bytes > 0);
+      // A snapshot that was cut to nothing cannot take the place of an older one. Neither can one
+      // that another process took at the same entry and time, or each might delete the other's.
+      const isReplaced = later.some(
+        ({ bytes, index, timeMs }) =>
+          bytes > 0 && (index > oldest!.index || timeMs > oldest!.timeMs),
+      );
       if (isReplaced) throw new Violation(`retention has left ${oldest!.name}`);
     }
   }
