@@ -1,5 +1,5 @@
 import { idToHex, type MemberRole } from "../../../state/cluster/index.ts";
-import { NONE, type RawNode } from "../../raft/index.ts";
+import { MESSAGE_TYPE, type Message, NONE, type RawNode } from "../../raft/index.ts";
 import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
 import type { Leadership } from "./leadership.ts";
 import { connected, type VoterOptions } from "./voters.ts";
@@ -63,16 +63,28 @@ export class Elections {
   #run = 0;
   /** The latest term in which this member knew a leader, or else the term in which it started. */
   #ledTerm: number | undefined;
+  /** The terms of the last request for a PreVote, and of the last campaign that had none. */
+  #preVoteTerm = 0;
+  #plainTerm = 0;
   #ticks = 0;
 
   constructor(options: ElectionsOptions) {
     this.#options = options;
   }
 
+  /** To be called with each message of another member. */
+  heard({ type, term }: Message): void {
+    if (type === MESSAGE_TYPE.preVote) this.#preVoteTerm = term;
+    if (type === MESSAGE_TYPE.vote && term !== this.#preVoteTerm) this.#plainTerm = term;
+  }
+
   /**
    * Advances raft's clock, but more slowly with each election that has had no result. A vote counts
    * only when it is on the voter's disk, so with a fixed timeout, a majority that includes a slow
    * disk would never elect a leader. With PreVote, a term begins only if a majority is there.
+   *
+   * A candidate without PreVote keeps its timeout, and each of its terms restarts raft's clock. So
+   * the clock has its full speed in those terms, or this member would never campaign again.
    */
   tickRaft(): void {
     const { node, preVote, isWritingLog } = this.#options;
@@ -80,7 +92,7 @@ export class Elections {
     if (softState.lead !== NONE || this.#ledTerm === undefined) this.#ledTerm = term;
     // Votes and requests for them leave after the write, so the timeout must begin only then.
     if (softState.lead === NONE && isWritingLog()) return;
-    const failed = preVote ? Math.max(0, term - this.#ledTerm - 1) : 0;
+    const failed = preVote && term !== this.#plainTerm ? Math.max(0, term - this.#ledTerm - 1) : 0;
     if (++this.#ticks % Math.min(2 ** failed, BACKOFF_MAX) === 0) node.tick();
   }
 

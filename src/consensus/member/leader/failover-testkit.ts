@@ -194,6 +194,7 @@ class Voter {
   }
 
   receive(m: Message): void {
+    this.elections?.heard(m);
     if (this.#order === undefined) this.#step(m);
     else this.#order.receive(m);
   }

@@ -26,8 +26,9 @@ export class Inbox implements PeerInbox {
   receive(message: Message): void {
     // Snapshots arrive by `receiveSnapshot`, together with a page file.
     if (message.type === MESSAGE_TYPE.snap) return;
-    const { diskMonitor, preVoteOrder } = this.#parts();
+    const { diskMonitor, elections, preVoteOrder } = this.#parts();
     if (message.type === MESSAGE_TYPE.app) diskMonitor.leaderCommitted(message.commit);
+    elections.heard(message);
     preVoteOrder.receive(message);
   }
 

@@ -12,6 +12,7 @@ export const FOUND_IN_CI: Readonly<Record<string, string>> = {
   "late-answer-trusted": LEASES,
   "ids-from-wall-clock": "src/consensus/member/reads/restart.test.ts",
   "past-vote-ignored": "src/consensus/member/leader/mixed-pre-vote.test.ts",
+  "backoff-beside-plain-votes": "src/consensus/member/leader/mixed-pre-vote.test.ts",
   // Fixed in 1.2.0: loss of data, and wrong answers.
   "commit-index-two-changes-behind": CHURN,
   "change-over-snapshot": CHURN,

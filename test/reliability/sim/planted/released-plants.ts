@@ -24,6 +24,13 @@ export const RELEASED_PLANTS: readonly Plant[] = [
     "",
   ),
   plant(
+    "backoff-beside-plain-votes",
+    "a candidate without pre-vote restarts the longer timeouts of the others for ever",
+    "consensus/member/leader/elections.ts",
+    " && term !== this.#plainTerm",
+    "",
+  ),
+  plant(
     "proposal-posted-twice",
     "a forwarded write is posted again when its connection breaks",
     "consensus/peer/pipeline.ts",
