@@ -16,7 +16,7 @@ const LEASES_MAX = 100;
 const STRETCH_KEYS = 20_000;
 /** How many keys that look like a lock's are read, to confirm that they are. */
 const SUSPECTS_MAX = 100;
-/** The lease ids that a cluster generates contain the time, so they are above this value. */
+/** Generated lease ids are above this value. They contain the time in etcd, and are random here. */
 const CHOSEN_ID_MIN = 1n << 32n;
 
 interface Found {
