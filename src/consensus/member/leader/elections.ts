@@ -63,8 +63,9 @@ export class Elections {
   #run = 0;
   /** The latest term in which this member knew a leader, or else the term in which it started. */
   #ledTerm: number | undefined;
-  /** The terms of the last request for a PreVote, and of the last campaign that had none. */
+  /** The highest term for which another member has asked for a PreVote. */
   #preVoteTerm = 0;
+  /** The last term that may have begun without a PreVote. */
   #plainTerm = 0;
   #ticks = 0;
 
@@ -72,10 +73,13 @@ export class Elections {
     this.#options = options;
   }
 
-  /** To be called with each message of another member. */
-  heard({ type, term }: Message): void {
-    if (type === MESSAGE_TYPE.preVote) this.#preVoteTerm = term;
+  /** To be called with each message of another member, before raft gets it. */
+  heard({ type, term, reject }: Message): void {
+    if (term <= this.#options.node.status().term) return;
+    if (type === MESSAGE_TYPE.preVote) this.#preVoteTerm = Math.max(this.#preVoteTerm, term);
     if (type === MESSAGE_TYPE.vote && term !== this.#preVoteTerm) this.#plainTerm = term;
+    // This member has not heard the candidate of that term, and so does not know how it began.
+    if (type === MESSAGE_TYPE.preVoteResp && reject) this.#plainTerm = term;
   }
 
   /**

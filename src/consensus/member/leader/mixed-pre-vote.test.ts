@@ -44,3 +44,26 @@ for (const isDeaf of [false, true]) {
     },
   );
 }
+
+testWith({ size: 5 })(
+  "a voter without pre-vote blocks no election through the only member that it reaches",
+  async ({ leader, followers, isolate, network, clock, sleep, until }) => {
+    const [plain, between, ...others] = followers as [Server, Server, ...Server[]];
+    plain.cutPower();
+    plain.flags = ["--pre-vote=false"];
+    await plain.start();
+    await sleep(500);
+    isolate(plain);
+    network.mend(plain.name, between.name);
+    network.mend(between.name, plain.name);
+    between.drops = (m) => m.from !== plain.id;
+    await leader.put("k");
+    leader.cutPower();
+    await sleep(4000);
+    between.drops = () => false;
+    const dueAt = clock.now + 30_000;
+    const isLed = (): boolean => others.some(({ member }) => member.leadership.isEstablished);
+    await until(() => isLed() || clock.now > dueAt);
+    assert.ok(isLed());
+  },
+);
