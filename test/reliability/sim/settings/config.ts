@@ -111,12 +111,13 @@ function gatesOf(plan: Plan, own: Own): Partial<Record<GateName, boolean>> {
 }
 
 /** Values that are smaller than any flag can make them, so that a short run reaches them. */
-function scaledDown({ seed, settings }: Plan, own: Own): Partial<Config> {
+function scaledDown({ seed, settings, checksProgress }: Plan, own: Own): Partial<Config> {
   const needsLog = settings.snapshotCatchUpEntries >= LONG_LOG_ENTRIES;
   return {
     leaseCheckpointSeconds: seed % 3 === 2 ? 2 : 1,
     pageCacheBytes: own(settings.pageCacheBytes, 1024 * 1024),
     memoryScale: needsLog ? 1 : own(1, 1 / 2048),
-    heldEntriesBytesMax: own(Infinity, 16 * 1024),
+    // While more than this is written during each snapshot, its receiver never catches up.
+    heldEntriesBytesMax: checksProgress ? Infinity : own(Infinity, 16 * 1024),
   };
 }
