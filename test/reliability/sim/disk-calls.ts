@@ -327,9 +327,9 @@ export class DiskCalls implements FileIo {
 
   async #call<T>(...call: Call<T>): Promise<T> {
     const begun = this.#isOff ? undefined : this.#begin(...call);
-    if (begun === undefined) return NEVER;
+    if (begun === undefined) return never();
     await this.#time.sleep(this.#time.callMs(`${begun.name} ${begun.what}`));
-    return this.#isOff ? NEVER : this.#end(begun);
+    return this.#isOff ? never() : this.#end(begun);
   }
 
   /** A synchronous call: the whole process waits for it. */
@@ -411,7 +411,8 @@ export class DiskCalls implements FileIo {
 }
 
 const DONE: Begun<void> = { value: undefined };
-const NEVER = new Promise<never>(() => {});
+/** A shared promise would keep each ended process in memory, through the calls that wait for it. */
+const never = (): Promise<never> => new Promise(() => {});
 
 function endsLife(how: FaultKind): how is "killed" | "cut" {
   return how === "killed" || how === "cut";
