@@ -268,6 +268,11 @@ export class Db {
     return this.#freelist?.count ?? 0;
   }
 
+  /** The most of them that lie side by side. */
+  get longestFreeRun(): number {
+    return this.#freelist?.longest ?? 0;
+  }
+
   /** Pages that were replaced, and wait for a durable commit or for the end of a pin. */
   get waitingPages(): number {
     return this.#freelist?.waitingCount ?? 0;

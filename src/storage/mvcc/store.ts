@@ -263,8 +263,7 @@ export class Store {
   ): Generator<PageMiss | "pinned" | "indexed" | "batch" | undefined, CompactionResult> {
     assert(this.#compactions.pending > 0, "a compaction is pending");
     const isWatched = (revision: number): boolean => this.isWatched(revision, urgency());
-    const isUrgent = (): boolean => urgency() === "urgent";
-    return this.#compactions.run(this.onRemove, this.onCount, isWatched, isUrgent);
+    return this.#compactions.run(this.onRemove, this.onCount, isWatched, urgency);
   }
 
   /**

@@ -29,6 +29,39 @@ plain("a compaction that changes every leaf raises no alarm", async ({ leader, s
   assert.ok(quota.usedBytes < 0.85 * QUOTA_BYTES);
 });
 
+const larger = testWith({ flags: [`--quota-backend-bytes=${4 * QUOTA_BYTES}`] });
+
+// The first compaction frees the pages of the medium records, and the second changes every leaf.
+for (const [where, share, mediumCount] of [
+  ["in a file that has been repacked", 0.9, 12],
+  ["where the free pages lie in gaps too short for them", 0.92, 6],
+] as const) {
+  larger(`a compaction of long leaves raises no alarm ${where}`, async ({ leader, sleep }) => {
+    const { quota } = leader.member.state;
+    const puts = (prefix: string, count: number, size: number) =>
+      Array.from({ length: count }, (_, i) => ({
+        requestPut: { key: bytes(`${prefix}/${i}`), value: new Uint8Array(size) },
+      }));
+    for (let txn = 0; quota.usedBytes < share * quota.bytesMax; txn++) {
+      const success = [
+        ...puts(`small/${txn}`, 1, 10),
+        ...puts(`large/${txn}`, 3, 30_000),
+        ...puts(`medium/${txn}`, mediumCount, 1500),
+      ];
+      await leader.call(KV.Txn, { success });
+      await leader.member.committed();
+    }
+    for (const prefix of ["medium/", "small/"]) {
+      await leader.call(KV.DeleteRange, prefixRange(bytes(prefix)));
+      await compact(leader, false);
+      for (let i = 0; i < 100; i++) {
+        assert.equal(await leader.outcome(KV.Put, { key: bytes("other") }), "ok");
+        await sleep(20);
+      }
+    }
+  });
+}
+
 compacting("updates go on beside keys that take nine tenths of the quota", async (cluster) => {
   await write(cluster, 92, (number) => `key ${number}`);
   assert.equal(await write(cluster, 60, () => "key 1"), 60);

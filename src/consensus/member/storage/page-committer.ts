@@ -20,9 +20,9 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
  */
 const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, pendingMax: 2 };
 /**
- * Near the quota, a compaction's part of a commit ends with the slice that exceeds both the free
- * pages and this share of the file. Its leaves are written anew before the old ones are free, so
- * the file grows by the rest, which the quota or the disk may not have.
+ * Near the quota, a compaction's part of a commit ends with the slice that exceeds both the longest
+ * run of free pages and this share of the file. Its leaves are written anew before the old ones are
+ * free, and each needs one run. The file grows by the rest, which the quota or the disk may not have.
  */
 const COMPACTED_SHARE_NEAR_QUOTA = 1 / 64;
 /** Pages that each commit repacks or moves, so that the file can shrink. */
@@ -200,8 +200,8 @@ export class PageCommitter {
 
   get #compactionRoomBytes(): number {
     if (this.#space === "ample") return Number.POSITIVE_INFINITY;
-    const { freePages, sizeInPages, pageSize } = this.#db;
-    return Math.max(freePages, COMPACTED_SHARE_NEAR_QUOTA * sizeInPages) * pageSize;
+    const { longestFreeRun, sizeInPages, pageSize } = this.#db;
+    return Math.max(longestFreeRun, COMPACTED_SHARE_NEAR_QUOTA * sizeInPages) * pageSize;
   }
 
   /** The pending changes as a share of a usual commit. */

@@ -17,6 +17,7 @@ import { type RecordCounter, sizeOfRecord, storedBytes } from "../records/record
 import { checkRevision, readMain, revisionKey } from "../records/revision.ts";
 import { COMPARE_COST, KEY_COST, RECORD_COST, SCAN_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
+import type { Urgency } from "../watch/delayed-watchers.ts";
 
 /** Records removed between two commits, unless configured. */
 const BATCH_RECORDS_DEFAULT = 1000;
@@ -28,10 +29,11 @@ const CUT_COST = 10 * KEY_COST;
 /** The cost of a record that shares neither its page nor its row of authors with the previous one. */
 const DISTANT_COST = 10 * RECORD_COST;
 /**
- * What an urgent compaction is charged for each byte of a leaf that it changes, so that a slice
- * changes about 128 KiB. The file may grow by a slice's leaves, and it may be near its quota.
+ * What a compaction is charged for each byte of a leaf that it changes, so that a slice changes
+ * about 1 MiB, or 128 KiB if it is urgent. The file may grow by a slice's leaves, and a small
+ * record may share its leaf with large ones.
  */
-const URGENT_BYTE_COST = 8;
+const LEAF_BYTE_COST = { usual: 1, urgent: 8 };
 
 export const SCHEDULED = textToBytes("scheduledCompactRev");
 const FINISHED = textToBytes("finishedCompactRev");
@@ -156,7 +158,7 @@ export class Compactions {
     onRemove: (revision: number) => void,
     count: RecordCounter,
     isWatched: (revision: number) => boolean,
-    isUrgent: () => boolean,
+    urgency: () => Urgency,
   ): Generator<PageMiss | "pinned" | "indexed" | "batch" | undefined, CompactionResult> {
     const job = this.#jobs[0]!;
     while (isWatched(job.revision)) yield "pinned";
@@ -168,8 +170,8 @@ export class Compactions {
     if (rows.isSparse) yield* packRows(this.#state);
     yield "indexed";
     const deleted = this.#tombstones.length + obsolete.length;
-    yield* this.#remove(this.#tombstones, onRemove, count, isUrgent);
-    yield* this.#remove(obsolete, onRemove, count, isUrgent);
+    yield* this.#remove(this.#tombstones, onRemove, count, urgency);
+    yield* this.#remove(obsolete, onRemove, count, urgency);
     yield* retry(() => this.#state.meta.put(FINISHED, revisionKey(job.revision, 0)));
     this.#tombstones = tombstones;
     this.#jobs.shift();
@@ -212,7 +214,7 @@ export class Compactions {
     keys: RecordKeys,
     onRemove: (revision: number) => void,
     count: RecordCounter,
-    isUrgent: () => boolean,
+    urgency: () => Urgency,
   ): Generator<PageMiss | "batch" | undefined, void> {
     const budget = new SliceBudget();
     const { records } = this.#state;
@@ -235,7 +237,7 @@ export class Compactions {
         records.delete(recordKey(main, sub, isTombstone));
         return pager.sourceBytes - before;
       });
-      if (openedBytes > 0 && isUrgent()) budget.spend(openedBytes * URGENT_BYTE_COST);
+      if (openedBytes > 0) budget.spend(openedBytes * LEAF_BYTE_COST[urgency()]);
       onRemove(main);
       this.#state.index.historyBytes -= storedBytes(bytes);
       budget.spend(bytes);
