@@ -75,11 +75,13 @@ export class Elections {
 
   /** To be called with each message of another member, before raft gets it. */
   heard({ type, term, reject }: Message): void {
+    const { preVote, preVoteResp, vote } = MESSAGE_TYPE;
+    if (type !== preVote && type !== vote && type !== preVoteResp) return;
     if (term <= this.#options.node.status().term) return;
-    if (type === MESSAGE_TYPE.preVote) this.#preVoteTerm = Math.max(this.#preVoteTerm, term);
-    if (type === MESSAGE_TYPE.vote && term !== this.#preVoteTerm) this.#plainTerm = term;
+    if (type === preVote) this.#preVoteTerm = Math.max(this.#preVoteTerm, term);
+    if (type === vote && term !== this.#preVoteTerm) this.#plainTerm = term;
     // This member has not heard the candidate of that term, and so does not know how it began.
-    if (type === MESSAGE_TYPE.preVoteResp && reject) this.#plainTerm = term;
+    if (type === preVoteResp && reject) this.#plainTerm = term;
   }
 
   /**
