@@ -59,7 +59,7 @@ export const SUITES: Groups = {
   ]),
   "Is anything lost when things fail?": table("test/reliability", [
     ["sim", "sim/cluster/main.ts", 7, "", "simulated clusters, from a seed"],
-    ["sim-member", "sim/member/main.ts", 3, "", "a simulated member on a failing disk"],
+    ["sim-member", "sim/member/main.ts", 6, "", "a simulated member on a failing disk"],
     ["sim-backup", "sim/backup/main.ts", 7, "", "a simulated backup in a failing store"],
     ["sim-members", "sim/members-file/main.ts", 2, "", "simulated clusters that follow a list"],
     ["robustness", "robustness/main.ts", 18, "etcd, curl", "etcd's own tests, with failpoints"],
