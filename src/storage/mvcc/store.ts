@@ -263,7 +263,8 @@ export class Store {
   ): Generator<PageMiss | "pinned" | "indexed" | "batch" | undefined, CompactionResult> {
     assert(this.#compactions.pending > 0, "a compaction is pending");
     const isWatched = (revision: number): boolean => this.isWatched(revision, urgency());
-    return this.#compactions.run(this.onRemove, this.onCount, isWatched, urgency);
+    const isUrgent = (): boolean => urgency() === "urgent";
+    return this.#compactions.run(this.onRemove, this.onCount, isWatched, isUrgent);
   }
 
   /**

@@ -33,6 +33,7 @@ const larger = testWith({ flags: [`--quota-backend-bytes=${4 * QUOTA_BYTES}`] })
 
 // The first compaction frees the pages of the medium records, and the second changes every leaf.
 for (const [where, share, mediumCount] of [
+  ["in a file that has 70 % of a small quota", 0.7, 0],
   ["in a file that has been repacked", 0.9, 12],
   ["where the free pages lie in gaps too short for them", 0.92, 6],
 ] as const) {

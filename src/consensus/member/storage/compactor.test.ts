@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { textToBytes } from "../../../common/base/index.ts";
 import { type Commit, Db } from "../../../storage/bolt/index.ts";
 import { Store } from "../../../storage/mvcc/index.ts";
-import type { State } from "../../../state/apply/index.ts";
+import { Quota, type State } from "../../../state/apply/index.ts";
 import { Compactor } from "./compactor.ts";
 import { Maintenance, type MaintenanceOptions } from "./maintenance.ts";
 import { PageCommitter } from "./page-committer.ts";
@@ -222,7 +222,8 @@ function onSlowDisk(compactionBatch = 1000) {
   const pageFile = { write, shrink: async () => false } as unknown as PageFilePort;
   const members = { allKnown: () => [], removedIds: () => [] };
   const applied = { appliedIndex: 1, storedIndex: 1, times: { ages: {} } };
-  const state = { ...applied, members, beforeCommit: () => {} } as unknown as State;
+  const quota = new Quota(db, 0);
+  const state = { ...applied, members, quota, beforeCommit: () => {} } as unknown as State;
   const pages = new PageCommitter({
     db,
     state,

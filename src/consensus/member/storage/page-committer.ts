@@ -20,11 +20,12 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
  */
 const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, pendingMax: 2 };
 /**
- * Near the quota, a compaction's part of a commit ends with the slice that exceeds both the longest
- * run of free pages and this share of the file. Its leaves are written anew before the old ones are
- * free, and each needs one run. The file grows by the rest, which the quota or the disk may not have.
+ * A compaction's leaves are written anew before the old ones are free, and each needs one run of
+ * free pages. The file grows by the rest, which the quota or the disk may not have. So its part of
+ * a commit ends with the slice that exceeds the longest run, and both of these shares: of the file,
+ * and of what the file leaves of the quota. Merges with neighbours can triple that part.
  */
-const COMPACTED_SHARE_NEAR_QUOTA = 1 / 64;
+const COMPACTED_SHARE = { file: 1 / 64, left: 1 / 8 };
 /** Pages that each commit repacks or moves, so that the file can shrink. */
 const MOVED_PAGES_MAX = { calm: 64, urgent: 256 };
 
@@ -199,9 +200,12 @@ export class PageCommitter {
   }
 
   get #compactionRoomBytes(): number {
-    if (this.#space === "ample") return Number.POSITIVE_INFINITY;
-    const { longestFreeRun, sizeInPages, pageSize } = this.#db;
-    return Math.max(longestFreeRun, COMPACTED_SHARE_NEAR_QUOTA * sizeInPages) * pageSize;
+    const { usedBytes, bytesMax } = this.#state.quota;
+    return Math.max(
+      this.#db.longestFreeRun * this.#db.pageSize,
+      COMPACTED_SHARE.file * usedBytes,
+      COMPACTED_SHARE.left * (bytesMax - usedBytes),
+    );
   }
 
   /** The pending changes as a share of a usual commit. */

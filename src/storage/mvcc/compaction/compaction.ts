@@ -17,7 +17,6 @@ import { type RecordCounter, sizeOfRecord, storedBytes } from "../records/record
 import { checkRevision, readMain, revisionKey } from "../records/revision.ts";
 import { COMPARE_COST, KEY_COST, RECORD_COST, SCAN_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
-import type { Urgency } from "../watch/delayed-watchers.ts";
 
 /** Records removed between two commits, unless configured. */
 const BATCH_RECORDS_DEFAULT = 1000;
@@ -158,7 +157,7 @@ export class Compactions {
     onRemove: (revision: number) => void,
     count: RecordCounter,
     isWatched: (revision: number) => boolean,
-    urgency: () => Urgency,
+    isUrgent: () => boolean,
   ): Generator<PageMiss | "pinned" | "indexed" | "batch" | undefined, CompactionResult> {
     const job = this.#jobs[0]!;
     while (isWatched(job.revision)) yield "pinned";
@@ -170,8 +169,8 @@ export class Compactions {
     if (rows.isSparse) yield* packRows(this.#state);
     yield "indexed";
     const deleted = this.#tombstones.length + obsolete.length;
-    yield* this.#remove(this.#tombstones, onRemove, count, urgency);
-    yield* this.#remove(obsolete, onRemove, count, urgency);
+    yield* this.#remove(this.#tombstones, onRemove, count, isUrgent);
+    yield* this.#remove(obsolete, onRemove, count, isUrgent);
     yield* retry(() => this.#state.meta.put(FINISHED, revisionKey(job.revision, 0)));
     this.#tombstones = tombstones;
     this.#jobs.shift();
@@ -214,7 +213,7 @@ export class Compactions {
     keys: RecordKeys,
     onRemove: (revision: number) => void,
     count: RecordCounter,
-    urgency: () => Urgency,
+    isUrgent: () => boolean,
   ): Generator<PageMiss | "batch" | undefined, void> {
     const budget = new SliceBudget();
     const { records } = this.#state;
@@ -237,7 +236,8 @@ export class Compactions {
         records.delete(recordKey(main, sub, isTombstone));
         return pager.sourceBytes - before;
       });
-      if (openedBytes > 0) budget.spend(openedBytes * LEAF_BYTE_COST[urgency()]);
+      if (openedBytes > 0)
+        budget.spend(openedBytes * LEAF_BYTE_COST[isUrgent() ? "urgent" : "usual"]);
       onRemove(main);
       this.#state.index.historyBytes -= storedBytes(bytes);
       budget.spend(bytes);
