@@ -59,6 +59,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       types: "key-files",
     },
     directory: { kind: "edge", imports: "base timers files proto sockets policy core recipes" },
+    rollouts: { kind: "edge", imports: "base timers proto core recipes history transfer" },
     permissions: { kind: "pure", imports: "base proto" },
     doctor: { kind: "edge", imports: "base timers proto x509 policy core" },
     policies: { kind: "edge", imports: "base timers proto policy core history doctor" },
@@ -149,7 +150,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     templates: {
       kind: "edge",
       imports:
-        "base timers system files observe command-line proto key-files core recipes directory shared",
+        "base timers system files observe command-line proto key-files core recipes directory rollouts shared",
       folders: "language .",
     },
     "tcp-gateway": {
@@ -175,7 +176,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers system files command-line points proto sockets x509 tls key-files properties settings-files policy core recipes history transfer directory permissions doctor policies archive console-loader keys changes quordutl",
+        "base timers system files command-line points proto sockets x509 tls key-files properties settings-files policy core recipes history transfer directory rollouts permissions doctor policies archive console-loader keys changes quordutl",
       folders: "printers people top replace program rollback apply mirror commands",
     },
   },

@@ -13,9 +13,10 @@ export {
 } from "./guarded-txn.ts";
 export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
-export { PrefixCopy, type TextPair, textPairOf } from "./prefix-copy.ts";
+export { type CopiedPair, PrefixCopy, type TextPair, textPairOf } from "./prefix-copy.ts";
 export { type Copy, RangeFollower } from "./range-follower.ts";
 export { decodeEndpoint, encodeEndpoint, Registration } from "./registration.ts";
+export { overlap, rangeOfSelection, type Selection } from "./selection.ts";
 export { attemptMsFor, Session } from "./session.ts";
 export { CALL_MS, LeaseKeeper, type Pause, RETRY } from "./lease-keeper.ts";
 export { oldestOf, queueOf, waitForDelete, waitWhile } from "./waiting.ts";

@@ -15,8 +15,8 @@ test("a refusal that repeats is one change", async (t) => {
     },
   });
   t.after(() => client.close());
-  const copy = new PrefixCopy(client, ["a/"], t.signal, () => changes++);
+  const copy = new PrefixCopy(client, [{ prefix: "a/" }], t.signal, () => changes++);
   await thirdRead.promise;
-  assert.match(copy.failureOf("a/")!, /permission denied/);
+  assert.match(copy.failureOf({ prefix: "a/" })!.message, /permission denied/);
   assert.equal(changes, 1);
 });

@@ -1,16 +1,16 @@
-import { bytesToAnyText, bytesToKey, textToBytes, SerialQueue } from "../../common/base/index.ts";
+import { bytesToAnyText, bytesToKey, SerialQueue } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import { api, CODE, type KeyRange } from "../../wire/proto/index.ts";
+import { api, CODE } from "../../wire/proto/index.ts";
 import {
   type CallContext,
   type Client,
   Deadline,
   kv,
   pagesOf,
-  prefixEnd,
   StatusError,
 } from "../core/index.ts";
 import { RangeFollower } from "./range-follower.ts";
+import { covers, rangeOfSelection, type Selection } from "./selection.ts";
 
 const PAGE_SIZE = 500;
 /** The timeout of one read. */
@@ -30,8 +30,11 @@ export function textPairOf({ key, value }: Pick<api.KeyValue, "key" | "value">):
   return { key: bytesToKey(key), name: bytesToAnyText(key), value: bytesToAnyText(value) };
 }
 
+/** A pair of a `PrefixCopy`. */
+export type CopiedPair = TextPair & Pick<api.KeyValue, "modRevision">;
+
 /**
- * A watched copy of the keys of some prefixes. It always shows the state of one revision. Each
+ * A watched copy of some prefixes and single keys. It always shows the state of one revision. Each
  * prefix has its own watch, and two watches get the parts of one transaction at different times. So
  * with several prefixes, events are not applied: a change makes the copy read all prefixes again.
  * A prefix that the user may not read fails by itself, and the others are still followed.
@@ -40,13 +43,14 @@ export class PrefixCopy {
   readonly #client: Client;
   readonly #signal: AbortSignal;
   readonly #onChange: () => void;
-  /** The prefixes that lie within no other. */
-  readonly #prefixes: readonly string[];
-  readonly #followers: ReadonlyMap<string, RangeFollower>;
-  readonly #stale: Set<string>;
-  #failures = new Map<string, string>();
-  #pairs = new Map<string, TextPair>();
+  /** The selections that lie within no other. */
+  readonly #outer: readonly Selection[];
+  readonly #followers: ReadonlyMap<Selection, RangeFollower>;
+  readonly #stale: Set<Selection>;
+  #failures = new Map<Selection, Error>();
+  #pairs = new Map<string, CopiedPair>();
   #listedRevision = 0;
+  #streams = new AbortController();
   /**
    * Runs reads and updates one at a time, so that an older read cannot replace a newer one. Each
    * prefix's follower has at most one task in the queue.
@@ -54,44 +58,64 @@ export class PrefixCopy {
   readonly #queue = new SerialQueue();
 
   /** Follows the cluster until the signal is aborted. `onChange` is also called after a failure. */
-  constructor(client: Client, all: readonly string[], signal: AbortSignal, onChange: () => void) {
+  constructor(
+    client: Client,
+    all: readonly Selection[],
+    signal: AbortSignal,
+    onChange: () => void,
+  ) {
     [this.#client, this.#signal, this.#onChange] = [client, signal, onChange];
-    const isInner = (one: string): boolean => all.some((it) => it !== one && one.startsWith(it));
-    this.#prefixes = [...new Set(all)].filter((one) => !isInner(one));
-    this.#stale = new Set(this.#prefixes);
-    this.#followers = new Map(this.#prefixes.map((prefix) => [prefix, this.#followerOf(prefix)]));
+    // Of equal selections, the first one counts.
+    const isInner = (one: Selection, at: number): boolean =>
+      all.some((it, i) => covers(it, one) && (i < at || !covers(one, it)));
+    this.#outer = all.filter((one, at) => !isInner(one, at));
+    this.#stale = new Set(this.#outer);
+    this.#followers = new Map(this.#outer.map((one) => [one, this.#followerOf(one)]));
     for (const follower of this.#followers.values()) void follower.run();
   }
 
-  /** True before the first read of a prefix, and while the cluster is unreachable. */
-  isStale(prefix: string): boolean {
-    return this.#stale.has(this.#outerOf(prefix));
+  /**
+   * Aborts when a watch stream ends that the present pairs rely on. The cluster may then have been
+   * restored, and use their revisions for other writes.
+   */
+  get sameHistory(): AbortSignal {
+    return this.#streams.signal;
   }
 
-  /** Why the last attempt to read a prefix has failed. */
-  failureOf(prefix: string): string | undefined {
-    return this.#failures.get(this.#outerOf(prefix));
+  /** True before the first read of a selection, and while the cluster is unreachable. */
+  isStale(selection: Selection): boolean {
+    return this.#stale.has(this.#outerOf(selection));
   }
 
-  /** The pairs with a prefix, in no order. Later changes do not affect the returned array. */
-  under(prefix: string): TextPair[] {
-    return [...this.#pairs.values()].filter(({ name }) => name.startsWith(prefix));
+  /** Why the last attempt to read a selection has failed. */
+  failureOf(selection: Selection): Error | undefined {
+    return this.#failures.get(this.#outerOf(selection));
   }
 
-  #outerOf(prefix: string): string {
-    return this.#prefixes.find((outer) => prefix.startsWith(outer))!;
+  /** The pairs of a selection, in no order. Later changes do not affect the returned array. */
+  under({ prefix, isExact }: Selection): CopiedPair[] {
+    const has = ({ name }: TextPair): boolean =>
+      isExact ? name === prefix : name.startsWith(prefix);
+    return [...this.#pairs.values()].filter(has);
   }
 
-  #followerOf(prefix: string): RangeFollower {
-    return new RangeFollower(this.#client, rangeOf(prefix), {
+  #outerOf(selection: Selection): Selection {
+    return this.#outer.find((outer) => covers(outer, selection))!;
+  }
+
+  #followerOf(own: Selection): RangeFollower {
+    return new RangeFollower(this.#client, rangeOfSelection(own), {
       signal: this.#signal,
       limits: () => this.#limits(),
-      list: () => this.#queue.run(() => this.#list(prefix)),
-      apply: (events) => this.#queue.run(() => this.#apply(prefix, events)),
-      onStale: () => void this.#stale.add(prefix),
+      list: () => this.#queue.run(() => this.#list(own)),
+      apply: (events) => this.#queue.run(() => this.#apply(own, events)),
+      onStale: () => {
+        this.#stale.add(own);
+        this.#streams.abort();
+      },
       onError: (error) => {
-        if (this.#failures.get(prefix) === error.message) return;
-        this.#failures.set(prefix, error.message);
+        if (this.#failures.get(own)?.message === error.message) return;
+        this.#failures.set(own, error);
         this.#onChange();
       },
     });
@@ -101,50 +125,49 @@ export class PrefixCopy {
     return { signal: this.#signal, deadline: Deadline.in(READ_MS), requireLeader: true };
   }
 
-  /** Reads all prefixes at one revision, for the follower of `own`. */
-  async #list(own: string): Promise<number> {
-    const pairs = new Map<string, TextPair>();
-    const refusals = new Map<string, string>();
+  /** Reads all selections at one revision, for the follower of `own`. */
+  async #list(own: Selection): Promise<number> {
+    const pairs = new Map<string, CopiedPair>();
+    const refusals = new Map<Selection, Error>();
     let revision = 0;
-    for (const prefix of this.#prefixes) {
-      const pages = pagesOf(rangeOf(prefix), { pageSize: PAGE_SIZE }, async (rest) => {
+    for (const one of this.#outer) {
+      const pages = pagesOf(rangeOfSelection(one), { pageSize: PAGE_SIZE }, async (rest) => {
         const page = await this.#client.call(kv.range, { ...rest, revision }, this.#limits());
         revision ||= page.header.revision;
         return page;
       });
       try {
-        for await (const page of pages)
-          for (const it of page.map(textPairOf)) pairs.set(it.key, it);
+        for await (const page of pages) for (const it of page.map(copyOf)) pairs.set(it.key, it);
       } catch (error) {
         const isRefused = error instanceof StatusError && error.code === CODE.permissionDenied;
-        if (!isRefused || prefix === own) throw error;
-        refusals.set(prefix, error.message);
+        if (!isRefused || one === own) throw error;
+        refusals.set(one, error);
         // A watch outlives the right to read, so its follower would not notice that right's return.
-        this.#followers.get(prefix)!.restart();
+        this.#followers.get(one)!.restart();
       }
     }
     [this.#pairs, this.#listedRevision, this.#failures] = [pairs, revision, refusals];
     this.#stale.clear();
+    if (this.#streams.signal.aborted) this.#streams = new AbortController();
     this.#onChange();
     return revision;
   }
 
-  async #apply(prefix: string, events: readonly api.Event[]): Promise<void> {
-    if (this.#prefixes.length === 1) {
+  async #apply(own: Selection, events: readonly api.Event[]): Promise<void> {
+    if (this.#outer.length === 1) {
       for (const { type, kv: stored } of events) {
-        const pair = textPairOf(stored);
+        const pair = copyOf(stored);
         if (type === api.EVENT_TYPE.DELETE) this.#pairs.delete(pair.key);
         else this.#pairs.set(pair.key, pair);
       }
       this.#onChange();
     } else if (events.at(-1)!.kv.modRevision > this.#listedRevision) {
-      await this.#list(prefix);
+      await this.#list(own);
       await sleep(READ_PAUSE_MS, this.#signal);
     }
   }
 }
 
-function rangeOf(prefix: string): KeyRange {
-  const key = textToBytes(prefix);
-  return { key, rangeEnd: prefixEnd(key) };
+function copyOf(stored: api.KeyValue): CopiedPair {
+  return Object.assign(textPairOf(stored), { modRevision: stored.modRevision });
 }

@@ -1,0 +1,141 @@
+import { sleep } from "../../common/timers/index.ts";
+import {
+  type CallContext,
+  type Client,
+  Deadline,
+  isTransient,
+  kv,
+  StatusError,
+} from "../core/index.ts";
+import type { Read } from "../history/index.ts";
+import { RangeFollower, rangeOfSelection } from "../recipes/index.ts";
+import { Renewals } from "./renewals.ts";
+import { REPORTS } from "./report.ts";
+import { type MachineRow, readRows } from "./rows.ts";
+
+/** The least pause between two readings. After a slow one, the pause is as long as it was. */
+const PAUSE_MS = 100;
+
+export interface RolloutOptions {
+  /** A key, or a folder. */
+  readonly name: string;
+  /** How many machines must report. */
+  readonly min: number;
+  /** How long to wait for the machines to become current. */
+  readonly waitMs: number;
+  /** The limit of each call, and the least time for which current machines may stay silent. */
+  readonly timeoutMs: number;
+}
+
+export interface Rollout {
+  /** Whether `min` machines report, and all that report are current, and are there. */
+  readonly isComplete: boolean;
+  /** How many processes report. Each counts as a machine. */
+  readonly machines: number;
+  readonly rows: readonly MachineRow[];
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Reads the reports until the rollout is complete, or the time is over. Rejects with `StatusError`
+ * if a call is refused, or if the last reading has failed.
+ */
+export async function followRollout(client: Client, options: RolloutOptions): Promise<Rollout> {
+  const { waitMs, timeoutMs } = options;
+  const ended = new AbortController();
+  const limits = (): CallContext => ({ deadline: Deadline.in(timeoutMs), signal: ended.signal });
+  const reader = new Reader(client, options, limits);
+  const [waitEnd, silenceEnd] = [Deadline.in(waitMs), Deadline.in(Math.max(waitMs, timeoutMs))];
+  try {
+    for (;;) {
+      const begun = performance.now();
+      try {
+        const { rollout, isReported } = await reader.read();
+        if (rollout.isComplete || (isReported ? silenceEnd : waitEnd).expired) return rollout;
+      } catch (error) {
+        const mayPass =
+          error instanceof StatusError && (isTransient(error) || error.is("compacted"));
+        if (!mayPass || silenceEnd.expired) throw error;
+      }
+      await sleep(Math.max(PAUSE_MS, performance.now() - begun));
+    }
+  } finally {
+    ended.abort();
+  }
+}
+
+function asSilent(row: MachineRow): MachineRow {
+  const reason = "has not renewed its lease: it may be paused, cut off or gone";
+  return { ...row, state: "behind", reason };
+}
+
+/** What is known of the machines since a watch stream has opened. A restore would break it. */
+interface Evidence {
+  readonly renewals: Renewals;
+  /** The revision of the first reading. A report that was written later shows its machine, too. */
+  revision?: number;
+}
+
+class Reader {
+  readonly #options: RolloutOptions;
+  readonly #limits: () => CallContext;
+  readonly #read: Read;
+  /** Undefined while no stream is open. */
+  #evidence: Evidence | undefined;
+  /** Why no stream is open. */
+  #failure: Error | undefined;
+  /** The machines that were not current when they were last listed, by their leases. */
+  readonly #lagging = new Map<string, string>();
+
+  constructor(client: Client, options: RolloutOptions, limits: () => CallContext) {
+    [this.#options, this.#limits] = [options, limits];
+    this.#read = (request) => client.call(kv.range, request, limits());
+    // Only the life of the stream matters, so it watches a key that nobody writes.
+    void new RangeFollower(client, rangeOfSelection({ ...REPORTS, isExact: true }), {
+      signal: limits().signal!,
+      limits,
+      list: async () => {
+        [this.#evidence, this.#failure] = [{ renewals: new Renewals(client) }, undefined];
+        return 0;
+      },
+      apply: async () => {},
+      onStale: () => (this.#evidence = undefined),
+      onError: (error) => (this.#failure = error),
+    }).run();
+  }
+
+  /** `isReported` says that the reports are as they should be, so that only renewals may be missing. */
+  async read(): Promise<{ readonly rollout: Rollout; readonly isReported: boolean }> {
+    const evidence = this.#evidence;
+    const { name, min } = this.#options;
+    const { rows, revision, reportedAt, warnings } = await readRows(this.#read, name);
+    if (this.#failure !== undefined) throw this.#failure;
+    if (evidence !== undefined) evidence.revision ??= revision;
+    const isThere = (lease: string): boolean =>
+      evidence !== undefined &&
+      evidence === this.#evidence &&
+      (reportedAt.get(lease)! > evidence.revision! || evidence.renewals.has(lease));
+    // The samples serve the next reading, so that a claim always rests on the newest reports.
+    const silent = new Set([...reportedAt.keys()].filter((lease) => !isThere(lease)));
+    await evidence?.renewals.sample(silent, this.#limits);
+    const isReported = reportedAt.size >= min && rows.every(({ state }) => state === "current");
+    const shown = rows.map((row) => (isReported && silent.has(row.lease) ? asSilent(row) : row));
+    const rollout = {
+      isComplete: isReported && silent.size === 0,
+      machines: reportedAt.size,
+      rows: shown,
+      warnings: [...warnings, ...this.#gone(shown, reportedAt)],
+    };
+    return { rollout, isReported };
+  }
+
+  /** Warns of the machines whose reports have ended before they were current. */
+  #gone(rows: readonly MachineRow[], listed: ReadonlyMap<string, number>): string[] {
+    for (const lease of listed.keys()) this.#lagging.delete(lease);
+    const gone = [...this.#lagging.values()];
+    for (const { lease, machine, state } of rows) {
+      if (state !== "current") this.#lagging.set(lease, machine);
+    }
+    return gone.map((machine) => `${machine} was not current, and no longer reports`);
+  }
+}

@@ -1,0 +1,16 @@
+/**
+ * Which machine has which state of some keys; docs/reference/rollouts.md describes the layout. In
+ * reading order: `report.ts` has the format, and `reporter.ts` keeps a machine's report. `rows.ts`
+ * compares the reports with the keys. `follow.ts` repeats that until all are current, and has
+ * `renewals.ts` find out whether the machines are still there.
+ */
+export { followRollout, type Rollout } from "./follow.ts";
+export {
+  type FileReport,
+  type KeysState,
+  machineProblem,
+  selectionProblem,
+  stateOf,
+} from "./report.ts";
+export { Reporter } from "./reporter.ts";
+export { type MachineRow, readRows } from "./rows.ts";

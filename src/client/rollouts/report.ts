@@ -1,0 +1,101 @@
+/** The keys and values of reports. */
+import { bytesToText, quoteText, textToBytes } from "../../common/base/index.ts";
+import type { api } from "../../wire/proto/index.ts";
+import { overlap, type Selection } from "../recipes/index.ts";
+
+export const REPORTS: Selection = { prefix: "rollout-reports/" };
+const VERSION = 1;
+
+/**
+ * A state of the keys of a selection, told without their values.
+ *
+ * Within one history, two numbers are enough. If the keys have the same highest revision as before,
+ * none of them was written since, so they are among the earlier keys. If they are also as many,
+ * none is missing. This needs no old revision, so a compaction does not matter.
+ */
+export interface KeysState extends Selection {
+  /** The highest `modRevision` of the keys; 0 if there are none. */
+  readonly revision: number;
+  readonly count: number;
+}
+
+/** What a machine says about one file or program. */
+export interface FileReport {
+  readonly name: string;
+  /** The state that is in force for each selection. It has no numbers while that is unknown. */
+  readonly keys: readonly (Selection & Partial<KeysState>)[];
+  /** Why the newest state is not in force. It must have no value, and no output of a command. */
+  readonly failure?: string | undefined;
+}
+
+export function stateOf(
+  { prefix, isExact }: Selection,
+  pairs: readonly Pick<api.KeyValue, "modRevision">[],
+): KeysState {
+  const revision = pairs.reduce((most, { modRevision }) => Math.max(most, modRevision), 0);
+  return { prefix, isExact, revision, count: pairs.length };
+}
+
+/** Why a machine cannot report under this name. */
+export function machineProblem(name: string): string | undefined {
+  return name === "" || name.includes("/") ? "a machine needs a name without a slash" : undefined;
+}
+
+/** Why a machine cannot report on these keys. */
+export function selectionProblem(selection: Selection): string | undefined {
+  if (!overlap(selection, REPORTS)) return undefined;
+  return `${quoteText(selection.prefix)} includes reports, so each report would cause the next`;
+}
+
+/** The lease makes the key unique, so machines of one name cannot hide each other. */
+export function keyOf(machine: string, lease: bigint): Uint8Array {
+  return textToBytes(`${REPORTS.prefix}${machine}/${lease.toString(16)}`);
+}
+
+export function machineOf(key: Uint8Array): string {
+  return bytesToText(key).slice(REPORTS.prefix.length).split("/")[0]!;
+}
+
+export function encodeReport(files: readonly FileReport[]): Uint8Array {
+  const Files = files.map(({ name, keys, failure }) => ({
+    Name: name,
+    Keys: keys.map(({ prefix, isExact, revision, count }) => ({
+      [isExact ? "Key" : "Prefix"]: prefix,
+      Revision: revision,
+      Count: count,
+    })),
+    Failure: failure,
+  }));
+  return textToBytes(JSON.stringify({ Version: VERSION, Files }));
+}
+
+/**
+ * Returns undefined unless the value says which keys it is about. A report of another version may
+ * mean something else by its other fields, so its files count as failed.
+ */
+export function decodeReport(value: Uint8Array): FileReport[] | undefined {
+  try {
+    const { Version, Files } = JSON.parse(bytesToText(value));
+    const unknown = Version === VERSION ? undefined : `the report is not of version ${VERSION}`;
+    return Files.map(({ Name, Keys, Failure }: Fields) => ({
+      name: text(Name),
+      keys: (Keys as Fields[]).map(decodeKeys),
+      failure: unknown ?? (Failure ? text(Failure) : undefined),
+    }));
+  } catch {
+    return undefined;
+  }
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function decodeKeys({ Key, Prefix, Revision, Count }: Fields): FileReport["keys"][number] {
+  const selection = Key ? { prefix: text(Key), isExact: true } : { prefix: text(Prefix) };
+  const isKnown = typeof Revision === "number" && typeof Count === "number";
+  return isKnown ? { ...selection, revision: Revision, count: Count } : selection;
+}
+
+function text(field: unknown): string {
+  if (typeof field !== "string" || field === "") throw new TypeError("expected a text");
+  return field;
+}

@@ -1,0 +1,98 @@
+import { quoteBytes, quoteText } from "../../common/base/index.ts";
+import { api } from "../../wire/proto/index.ts";
+import { folderPrefix, pipelined } from "../core/index.ts";
+import type { Read } from "../history/index.ts";
+import { overlap, rangeOfSelection, type Selection } from "../recipes/index.ts";
+import { list } from "../transfer/index.ts";
+import { decodeReport, type FileReport, type KeysState, machineOf, REPORTS } from "./report.ts";
+
+/** One file or program of one machine. Its texts come from that machine, and may be anything. */
+export interface MachineRow {
+  readonly machine: string;
+  /** The lease of the report, in hexadecimal. It tells machines of one name apart. */
+  readonly lease: string;
+  readonly name: string;
+  readonly state: "current" | "behind" | "failed";
+  /** Empty if the state is `current`. */
+  readonly reason: string;
+}
+
+export interface Rows {
+  /** In the order of the machines' names. */
+  readonly rows: readonly MachineRow[];
+  /** The revision at which the reports were read. */
+  readonly revision: number;
+  /** The revision of each listed report, by its lease. */
+  readonly reportedAt: ReadonlyMap<string, number>;
+  /** One text for each key among the reports that is none. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Lists the files that follow the key `name`, or keys in the folder of that name, and compares what
+ * their machines report with the present keys. Rejects as `read` does.
+ */
+export async function readRows(read: Read, name: string): Promise<Rows> {
+  const asked: Selection[] = [{ prefix: name, isExact: true }, { prefix: folderPrefix(name) }];
+  const isAsked = (keys: Selection): boolean => asked.some((one) => overlap(one, keys));
+  const { pairs, revision } = await list(read, rangeOfSelection(REPORTS));
+  const found: { readonly pair: api.KeyValue; readonly file: FileReport }[] = [];
+  const warnings: string[] = [];
+  for (const pair of pairs) {
+    const files = pair.lease === 0n ? undefined : decodeReport(pair.value);
+    if (files === undefined) warnings.push(`${quoteBytes(pair.key)} is no report on a lease`);
+    for (const file of files ?? []) {
+      const keys = file.keys.filter(isAsked);
+      if (keys.length > 0) found.push({ pair, file: { ...file, keys } });
+    }
+  }
+  const selections = found.flatMap(({ file }) => file.keys);
+  const present = await readStates(read, selections);
+  const rows = found.map(({ pair, file }) => ({
+    machine: machineOf(pair.key),
+    lease: pair.lease.toString(16),
+    name: file.name,
+    ...verdictOf(file, present),
+  }));
+  const reportedAt = new Map(found.map(({ pair }) => [pair.lease.toString(16), pair.modRevision]));
+  return { rows, revision, reportedAt, warnings };
+}
+
+type States = ReadonlyMap<string, Pick<KeysState, "revision" | "count">>;
+
+const idOf = ({ prefix, isExact }: Selection): string => `${isExact ? "=" : "*"}${prefix}`;
+
+/** Takes one request for each different selection, whose answer has one key. */
+async function readStates(read: Read, selections: readonly Selection[]): Promise<States> {
+  const newest = {
+    keysOnly: true,
+    limit: 1,
+    sortTarget: api.SORT_TARGET.MOD,
+    sortOrder: api.SORT_ORDER.DESCEND,
+  };
+  const different = new Map(selections.map((one) => [idOf(one), one]));
+  const states = pipelined(different, async ([id, selection]) => {
+    const { kvs, count } = await read({ ...rangeOfSelection(selection), ...newest });
+    return [id, { revision: kvs[0]?.modRevision ?? 0, count }] as const;
+  });
+  const all = [];
+  for await (const state of states) all.push(state);
+  return new Map(all);
+}
+
+function verdictOf(file: FileReport, present: States): Pick<MachineRow, "state" | "reason"> {
+  if (file.failure !== undefined) return { state: "failed", reason: file.failure };
+  for (const keys of file.keys) {
+    const { revision, count } = present.get(idOf(keys))!;
+    if (keys.revision === revision && keys.count === count) continue;
+    const what = quoteText(keys.prefix);
+    if (keys.revision === undefined)
+      return { state: "behind", reason: `has not confirmed ${what} yet` };
+    const reason =
+      keys.count! > count
+        ? `still has a deleted key of ${what}`
+        : `has ${what} of revision ${keys.revision}, not ${revision}`;
+    return { state: "behind", reason };
+  }
+  return { state: "current", reason: "" };
+}
