@@ -13,7 +13,7 @@ export class Agent implements AgentContext {
   readonly cluster: Cluster;
   readonly logger: Logger;
   /** The settings that are read only at the start, and that a reload cannot change. */
-  readonly #first: Pick<Plan, "stateDir" | "logLevel">;
+  readonly #first: Pick<Plan, "stateDir" | "logLevel" | "machine">;
   /** The last plan that has worked. */
   #plan: Plan;
   /** The running parts, by name. */
@@ -32,7 +32,8 @@ export class Agent implements AgentContext {
   constructor(plan: Plan, logger: Logger) {
     this.#first = this.#plan = plan;
     this.logger = logger;
-    this.cluster = new Cluster(plan.cluster, { stateDir: plan.stateDir, logger });
+    const { stateDir, machine } = plan;
+    this.cluster = new Cluster(plan.cluster, { stateDir, machine, logger });
   }
 
   /** Resolves when all ports are open, whether or not the cluster is reachable. */
@@ -101,10 +102,12 @@ export class Agent implements AgentContext {
       throw error;
     }
     this.#plan = plan;
-    const { stateDir, logLevel } = this.#first;
+    const { stateDir, logLevel, machine } = this.#first;
     if (plan.stateDir !== stateDir || plan.logLevel !== logLevel) {
       this.logger.warn("state-dir and log-level change at the next start of the agent");
     }
+    if (plan.machine !== machine)
+      this.logger.warn("machine changes at the next start of the agent");
   }
 
   /**

@@ -13,6 +13,7 @@ import {
   StatusError,
 } from "../../client/core/index.ts";
 import { Catalog, Registrar } from "../../client/directory/index.ts";
+import { Reporter } from "../../client/rollouts/index.ts";
 import { gauge } from "../shared/index.ts";
 import { type ClusterSettings, passwordOf } from "./cluster-settings.ts";
 import { SeenClusters } from "./seen-clusters.ts";
@@ -22,13 +23,14 @@ const CLIENT_OPTIONS = { ...LONG_LIVED_CLIENT, timeoutMs: 5_000, silenceMs: 5_00
 
 interface ClusterOptions {
   readonly stateDir: string | undefined;
+  readonly machine: string;
   readonly logger: Logger;
 }
 
 /**
  * The agent's access to the cluster: one client, one local copy of the service directory (the
- * catalog), and one lease. Each opens at its first use. A reload keeps them, except that a new TTL
- * needs a new lease.
+ * catalog), one lease for instances and one for the report. Each opens at its first use. A reload
+ * keeps them, except that a new TTL needs a new lease for the instances.
  */
 export class Cluster {
   readonly client: Client;
@@ -38,6 +40,7 @@ export class Cluster {
   #tls: Reloaded<ClientTls> | undefined;
   #catalog: Catalog | undefined;
   #owner: { readonly registrar: Registrar; readonly ttlSeconds: number } | undefined;
+  #reporter: Reporter | undefined;
   /** The endpoints whose failure has already been logged. */
   readonly #failing = new RepeatedFailures();
 
@@ -91,6 +94,15 @@ export class Cluster {
     return registrar;
   }
 
+  reporter(): Reporter {
+    const { machine, logger } = this.#options;
+    return (this.#reporter ??= new Reporter(this.client, {
+      machine,
+      ttlSeconds: this.#settings.ttlSeconds,
+      onError: ({ message }) => logger.warn("reporting failed", { error: message }),
+    }));
+  }
+
   /**
    * Reconnects if the settings have changed, or if a stream may be left in another cluster. The
    * catalog and the lease are kept, as in a short outage.
@@ -109,6 +121,7 @@ export class Cluster {
       ...(this.seen.problem === undefined ? [] : [this.seen.problem]),
       ...(this.#catalog?.isStale ? ["the copy of the services is not current"] : []),
       ...(this.#owner?.registrar.isRegistered === false ? ["not all instances are stored"] : []),
+      ...(this.#reporter?.isRefused ? ["the report is refused"] : []),
     ];
   }
 
@@ -132,7 +145,11 @@ export class Cluster {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#catalog?.close(), this.#owner?.registrar.close({ withdraw: false })]);
+    await Promise.all([
+      this.#catalog?.close(),
+      this.#owner?.registrar.close({ withdraw: false }),
+      this.#reporter?.close(),
+    ]);
     this.client.close();
     await this.seen.close();
   }

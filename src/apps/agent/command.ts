@@ -27,7 +27,7 @@ One agent runs on each machine. Each section of its file turns on one job:
   services    register this machine's services, and check their health
   dns         answer NAME.service.internal with the healthy instances
   http        serve /v1/, targets for Prometheus, /health and /metrics
-  templates   render keys and services into files, and reload their readers
+  templates   copy or render keys into files, and reload their readers
   proxy       run the grpc-proxy
 
 A small file:

@@ -1,5 +1,7 @@
+import { hostname } from "node:os";
 import { readFileInTime, readFileNow } from "../../common/files/index.ts";
 import { LOG_LEVELS, type LogLevel } from "../../common/observe/index.ts";
+import { machineProblem } from "../../client/rollouts/index.ts";
 import { type ClusterSettings, readCluster } from "./cluster-settings.ts";
 import type { Part, Section } from "./part.ts";
 import { Setting } from "./setting.ts";
@@ -23,6 +25,8 @@ export interface Plan {
   /** The directory in which the catalog of services is cached across restarts. */
   readonly stateDir: string | undefined;
   readonly logLevel: LogLevel | undefined;
+  /** The name in reports. */
+  readonly machine: string;
   readonly parts: readonly Part[];
   /** What is probably a mistake, in the file or in its templates. */
   readonly warnings: readonly string[];
@@ -56,7 +60,9 @@ export async function readPlanAgain(file: string): Promise<Plan> {
 
 async function planOf(root: Setting): Promise<Plan> {
   const sections = Object.keys(SECTIONS);
-  const keys = root.keys({ optional: ["cluster", "state-dir", "log-level", ...sections] });
+  const keys = root.keys({
+    optional: ["cluster", "state-dir", "log-level", "machine", ...sections],
+  });
   // A reload may meet a file that an editor has just emptied, and would withdraw all instances.
   if (sections.every((name) => keys[name] === undefined)) {
     root.fail(`the file has none of the sections ${sections.join(", ")}`);
@@ -72,6 +78,7 @@ async function planOf(root: Setting): Promise<Plan> {
     // systemd sets the variable for a unit with `StateDirectory=`.
     stateDir: keys["state-dir"]?.path() ?? process.env["STATE_DIRECTORY"]?.split(":")[0],
     logLevel: keys["log-level"]?.oneOf(LOG_LEVELS.slice(0, 4)),
+    machine: keys["machine"]?.checked(machineProblem) ?? hostname(),
     parts,
     warnings: [...root.warnings, ...parts.flatMap(({ warnings = [] }) => warnings)],
   };

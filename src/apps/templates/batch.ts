@@ -65,7 +65,9 @@ async function update(group: Group, all: Readings, how: { isDryRun: boolean }): 
   if (!how.isDryRun) await group.recover();
   const readings = group.members.map((loaded) => all.get(loaded)!);
   for (const [i, reading] of readings.entries()) {
-    if (reading.kind === "lacking") throw new TargetError(group.members[i]!, reading.cause);
+    if (reading.kind !== "lacking") continue;
+    const reason = reading.isOutage ? undefined : reading.cause;
+    throw new TargetError(group.members[i]!, reading.cause, { reason });
   }
   if (readings.some(({ kind }) => kind === "waiting")) return { kind: "waiting" };
   const changes = await group.changesFor(readings);

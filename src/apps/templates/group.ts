@@ -20,13 +20,18 @@ const HUNG_MS = 5000;
  */
 const underWay = new Map<string, Promise<unknown>>();
 
+type Public = { readonly reason: string | undefined };
+
 /** Why a group has failed, in words for the user, and at which of its files. */
 export class TargetError extends Error {
   readonly target: string;
+  /** The cause for a report, without values and the output of commands. An outage has none. */
+  readonly reason: string | undefined;
 
-  constructor({ options }: LoadedTemplate, cause: string) {
+  constructor({ options }: LoadedTemplate, cause: string, { reason }: Public = { reason: cause }) {
     super(cause);
     this.target = options.target;
+    this.reason = reason;
   }
 }
 
@@ -83,7 +88,8 @@ export class Group {
       const loaded = this.members[i]!;
       if (reading.kind !== "ready") continue;
       this.#secrets.set(loaded, Object.values(reading.snapshot.local["files"] ?? {}));
-      const bytes = await blame(loaded, loaded.template.render(reading.snapshot, warn));
+      const rendering = loaded.template.render(reading.snapshot, warn);
+      const bytes = await blame(loaded, rendering, { reason: "the template cannot be rendered" });
       const compare = () => this.#step(loaded, file.changeTo(loaded, bytes, this.#id));
       const change = await this.#serially(compare);
       if (change !== undefined) changes.push(change);
@@ -212,7 +218,8 @@ export class Group {
     const { failure, output } = await runCommand(command, options);
     if (failure === undefined) return undefined;
     const said = withoutSecrets(output, [...this.#secrets.values()].flat());
-    const error = new TargetError(loaded, `${name}: ${failure}${said && `: ${said}`}`);
+    const reason = `${name}: ${failure}`;
+    const error = new TargetError(loaded, `${reason}${said && `: ${said}`}`, { reason });
     if (this.#signal?.aborted) throw error;
     return error;
   }
@@ -247,8 +254,8 @@ export class Group {
   }
 }
 
-function blame<T>(loaded: LoadedTemplate, work: Promise<T>): Promise<T> {
+function blame<T>(loaded: LoadedTemplate, work: Promise<T>, shown?: Public): Promise<T> {
   return work.catch((error: Error) => {
-    throw new TargetError(loaded, systemErrorText(error));
+    throw new TargetError(loaded, systemErrorText(error), shown);
   });
 }

@@ -1,4 +1,5 @@
 /** Decides which templates run together, and which of them fail together. */
+import { overlap } from "../../client/recipes/index.ts";
 import { ALL_SERVICES } from "./mistakes.ts";
 import { prefixesOf, type TemplateOptions } from "./options.ts";
 
@@ -32,11 +33,7 @@ function areTied(a: TemplateOptions, b: TemplateOptions): boolean {
 }
 
 function shareKeys(a: TemplateOptions, b: TemplateOptions): boolean {
-  return prefixesOf(a).some(({ prefix }) =>
-    prefixesOf(b).some(
-      (other) => prefix.startsWith(other.prefix) || other.prefix.startsWith(prefix),
-    ),
-  );
+  return prefixesOf(a).some((one) => prefixesOf(b).some((other) => overlap(one, other)));
 }
 
 function shareFile({ files = {} }: TemplateOptions, other: TemplateOptions): boolean {

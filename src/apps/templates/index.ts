@@ -4,7 +4,7 @@
  *
  * Read `options.ts` first, then `runner.ts`, which follows `inputs.ts` for the templates with one
  * reload (`batch.ts`). Each `group.ts` among them renders `template.ts` and replaces the files of
- * `target.ts`. In `language/`, `liquid.ts` sets up Liquid, and `renderer.ts` writes a value only if
+ * `target.ts`, and `reports.ts` says which keys are in force. In `language/`, `liquid.ts` sets up Liquid, and `renderer.ts` writes a value only if
  * it is a plain word, a result of a filter of `quoting.ts`, or the template's own text (`trust.ts`).
  */
 export { batchesOf } from "./grouping.ts";

@@ -1,6 +1,7 @@
-import type { Client } from "../../client/core/index.ts";
+import { type Client, isTransient, StatusError } from "../../client/core/index.ts";
 import type { CatalogView } from "../../client/directory/index.ts";
 import { PrefixCopy } from "../../client/recipes/index.ts";
+import { type KeysState, type Reporter, stateOf } from "../../client/rollouts/index.ts";
 import { quoteText } from "../../common/base/index.ts";
 import { rawEnv } from "../../common/command-line/index.ts";
 import { followFiles, type Texts } from "./files.ts";
@@ -16,6 +17,15 @@ export interface Sources {
   readonly client: Client;
   /** Called only for templates that use services, so others need no right to read the directory. */
   catalog(): CatalogView;
+  /** Called only for templates with `report`. */
+  reporter(): Reporter;
+}
+
+/** Which keys a reading has, as a report tells it. */
+export interface ReadKeys {
+  readonly states: readonly KeysState[];
+  /** See `PrefixCopy`. */
+  readonly sameHistory: AbortSignal;
 }
 
 /**
@@ -23,11 +33,16 @@ export interface Sources {
  * it names the services that have too few instances.
  */
 export type Reading =
-  | { readonly kind: "ready"; readonly snapshot: Snapshot; readonly cause?: string | undefined }
+  | {
+      readonly kind: "ready";
+      readonly snapshot: Snapshot;
+      readonly keys: ReadKeys;
+      readonly cause?: string | undefined;
+    }
   /** A read is in progress, or the catalog is stale (the catalog's owner logs that). */
   | { readonly kind: "waiting"; readonly cause?: undefined }
   /** Keys or files cannot be read, or there are too few keys, or instances for a named group. */
-  | { readonly kind: "lacking"; readonly cause: string }
+  | { readonly kind: "lacking"; readonly cause: string; readonly isOutage?: boolean }
   /** This file waits for more instances. The other files of its group may still be written. */
   | { readonly kind: "short"; readonly cause: string | undefined };
 
@@ -41,8 +56,7 @@ export function inputsOf(
   signal: AbortSignal,
   onChange: () => void,
 ): Inputs[] {
-  const prefixes = all.flatMap(prefixesOf).map(({ prefix }) => prefix);
-  const keys = new PrefixCopy(from.client, prefixes, signal, onChange);
+  const keys = new PrefixCopy(from.client, all.flatMap(prefixesOf), signal, onChange);
   return all.map((options) => new Inputs(options, { from, keys, signal }, onChange));
 }
 
@@ -82,17 +96,21 @@ export class Inputs {
     const { target, env: names, vars, minKeys = 1 } = this.#options;
     const [prefixes, copy, files] = [prefixesOf(this.#options), this.#keys, this.#files];
     if (mayHold && this.#catalog) this.#last ??= new LastLists(target, this.#onChange);
-    for (const { prefix } of prefixes) {
-      const failure = copy.failureOf(prefix);
-      const cause = `cannot read the keys under ${quoteText(prefix)}: ${failure}`;
-      if (failure !== undefined) return { kind: "lacking", cause };
+    for (const one of prefixes) {
+      const failure = copy.failureOf(one);
+      if (failure === undefined) continue;
+      const what = `${one.isExact ? "the key" : "the keys under"} ${quoteText(one.prefix)}`;
+      const isOutage = failure instanceof StatusError && isTransient(failure);
+      return { kind: "lacking", cause: `cannot read ${what}: ${failure.message}`, isOutage };
     }
     if (typeof files === "string") return { kind: "lacking", cause: files };
     const isLoading = (this.#options.files && !files) || (this.#last && !this.#last.lists);
     // A stale catalog comes from a cache file, which may be older than the existing target file.
-    const isStale = this.#catalog?.isStale || prefixes.some(({ prefix }) => copy.isStale(prefix));
+    const isStale = this.#catalog?.isStale || prefixes.some((one) => copy.isStale(one));
     if (isLoading || isStale) return { kind: "waiting" };
-    const keys = prefixes.map((it) => Object.assign(it, { pairs: copy.under(it.prefix) }));
+    const keys = prefixes.map((it) => Object.assign(it, { pairs: copy.under(it) }));
+    if (keys[0]?.isExact && keys[0].pairs.length === 0)
+      return { kind: "lacking", cause: `the key ${namesOf(keys)} does not exist` };
     for (const merged of Map.groupBy(keys, ({ folder }) => folder).values()) {
       const count = merged.reduce((sum, { pairs }) => sum + pairs.length, 0);
       const cause = `keys under ${namesOf(merged)}: ${count}, min-keys: ${minKeys}`;
@@ -106,7 +124,9 @@ export class Inputs {
       names?.includes(name),
     );
     const env = names && (Object.fromEntries(set) as Texts);
-    return { kind: "ready", snapshot: { keys, services, local: { env, vars, files } }, cause };
+    const snapshot = { keys, services, local: { env, vars, files } };
+    const states = keys.map((one) => stateOf(one, one.pairs));
+    return { kind: "ready", snapshot, keys: { states, sameHistory: copy.sameHistory }, cause };
   }
 
   /** The lists of instances to render. If the result has no `services`, the file must wait. */

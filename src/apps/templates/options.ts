@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { folderPrefix } from "../../client/core/index.ts";
-import { errnoText } from "../../common/base/index.ts";
+import { selectionProblem } from "../../client/rollouts/index.ts";
+import { anyTextToBytes, errnoText } from "../../common/base/index.ts";
 import { isSameFile, type Owner, ownerOf } from "../../common/files/index.ts";
 import type { Texts } from "./files.ts";
 import { ALL_SERVICES } from "./mistakes.ts";
@@ -12,8 +13,10 @@ export const FILE_MARK = "{file}";
 
 /** One template, as docs/reference/templates.md describes it. */
 export interface TemplateOptions {
-  /** The path of the template. */
-  readonly source: string;
+  /** The path of the template. Exactly one of `source` and `key` is given. */
+  readonly source?: string | undefined;
+  /** The key whose value is the file, byte for byte. It takes no other input. */
+  readonly key?: string | undefined;
   /** The path of the file to write. A symbolic link stays, and its file is replaced. */
   readonly target: string;
   /**
@@ -50,6 +53,8 @@ export interface TemplateOptions {
   readonly timeoutMs?: number | undefined;
   /** Changes within this time after the first one are written together. Default: 50 ms. */
   readonly delayMs?: number | undefined;
+  /** Whether to store a report of which keys are in force. It needs `key` or `prefix`. */
+  readonly report?: boolean | undefined;
   /** The working directory of `check` and `reload`. Default: that of this process. */
   readonly cwd?: string | undefined;
 }
@@ -57,9 +62,17 @@ export interface TemplateOptions {
 /** Validated options, together with the parsed template. */
 export interface LoadedTemplate {
   readonly options: TemplateOptions;
-  readonly template: Template;
+  readonly template: Pick<Template, "text" | "warnings" | "error" | "render">;
   readonly owner: Owner;
 }
+
+/** Stands for the template of a file that has a `key`. */
+const COPY: LoadedTemplate["template"] = {
+  text: "",
+  warnings: [],
+  error: undefined,
+  render: async ({ keys }) => anyTextToBytes(keys[0]!.pairs[0]!.value),
+};
 
 /**
  * Reads and parses a template, and checks its options. Needs no cluster. Throws an error for the
@@ -67,21 +80,33 @@ export interface LoadedTemplate {
  */
 export function loadTemplate(options: TemplateOptions): LoadedTemplate {
   const { source, target, check, files, services, mode = files && 0o600, owner = "" } = options;
-  if (isSameFile(source, target)) throw new Error("the target would replace the template");
+  if (source && isSameFile(source, target))
+    throw new Error("the target would replace the template");
+  if (options.key === "") throw new Error("key is empty");
   if (prefixesOf(options).some(({ prefix }) => prefix === "")) {
     throw new Error("prefix is empty: leave it out, or name the keys to follow");
   }
+  if (options.report) checkReport(options);
   if (check !== undefined && !check.some((argument) => argument.includes(FILE_MARK))) {
     throw new Error(`check needs ${FILE_MARK} in an argument, or it would check the old file`);
   }
+  if (source === undefined) return { options, template: COPY, owner: ownerOf(owner) };
   const template = new Template(source, read(source), options);
   const isOpen = services?.includes(ALL_SERVICES) ?? true;
   const followed = isOpen ? [...new Set([...(services ?? []), ...template.services])] : services;
   return { options: { ...options, services: followed, mode }, template, owner: ownerOf(owner) };
 }
 
-/** Each prefix, with the folder of `keys` that stands for it; "" for `keys` itself. */
-export function prefixesOf({ prefix = [] }: TemplateOptions): Omit<Mounted, "pairs">[] {
+function checkReport(options: TemplateOptions): void {
+  const selections = prefixesOf(options);
+  if (selections.length === 0) throw new Error("report needs a key or a prefix to report on");
+  const problem = selections.map(selectionProblem).find(Boolean);
+  if (problem !== undefined) throw new Error(problem);
+}
+
+/** The key, or each prefix with the folder of `keys` that stands for it; "" for `keys` itself. */
+export function prefixesOf({ key, prefix = [] }: TemplateOptions): Omit<Mounted, "pairs">[] {
+  if (key !== undefined) return [{ prefix: key, isExact: true, folder: "" }];
   const list = typeof prefix === "string" ? [prefix] : prefix;
   return Object.entries(list).map(([name, text]) => ({
     prefix: text && folderPrefix(text),

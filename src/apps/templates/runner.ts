@@ -5,6 +5,7 @@ import { Batch, type Outcome } from "./batch.ts";
 import type { Group, TargetError } from "./group.ts";
 import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
+import { Reports } from "./reports.ts";
 
 const DELAY_MS = 50;
 /** The least time between two reloads. nginx, for example, starts new workers at each reload. */
@@ -98,7 +99,8 @@ class Runner {
   readonly #batch: Batch;
   /** Why the last write of a group has failed. */
   readonly #failures = new Map<Group, string>();
-  #reloadFailure: string | undefined;
+  #reloadFailure: TargetError | undefined;
+  readonly #reports: Reports;
   /** The templates whose files did not exist at the last look, and were not written since. */
   #missing = new Set<LoadedTemplate>();
   readonly #looking = new Job();
@@ -114,6 +116,7 @@ class Runner {
     this.#members = members;
     this.#logger = logger;
     this.#batch = new Batch(members, logger, signal);
+    this.#reports = new Reports(members, from);
     const all = members.map(({ options }) => options);
     this.#inputs = inputsOf(all, from, signal, () => this.#writeSoon());
     this.#plan();
@@ -122,7 +125,7 @@ class Runner {
   problemOf(loaded: LoadedTemplate): string | undefined {
     if (this.#isHung) return "i/o timeout";
     const failure = this.#failures.get(this.#batch.groupOf(loaded));
-    return failure ?? this.#reloadFailure ?? this.#shortages.get(loaded);
+    return failure ?? this.#reloadFailure?.message ?? this.#shortages.get(loaded);
   }
 
   async close(): Promise<void> {
@@ -130,6 +133,7 @@ class Runner {
     this.#timer?.stop();
     while (this.#work !== undefined && !this.#isHung)
       await Promise.race([this.#work, sleep(CLOSING_MS)]);
+    this.#reports.close();
   }
 
   get #isHung(): boolean {
@@ -158,6 +162,9 @@ class Runner {
     if (this.#looking.take()) await this.#look();
     if (this.#writing.take()) await this.#write();
     if (this.#reloading.take()) await this.#reload();
+    if (this.#closing.signal.aborted) return;
+    const isDue = this.#reloading.dueAt !== Infinity;
+    this.#reports.send({ isDue, failure: this.#reloadFailure?.reason });
   }
 
   async #look(): Promise<void> {
@@ -179,7 +186,10 @@ class Runner {
     }
     const outcomes = await this.#batch.update(readings);
     if (this.#closing.signal.aborted) return;
-    for (const [group, outcome] of outcomes) this.#noteOutcome(group, outcome);
+    for (const [group, outcome] of outcomes) {
+      this.#noteOutcome(group, outcome);
+      this.#reports.noteWrite(group, outcome, readings);
+    }
     if (this.#failures.size > 0) this.#writing.failed();
     else this.#writing.succeeded();
   }
@@ -224,11 +234,11 @@ class Runner {
       this.#logInfo("reloaded", this.#members);
     } catch (failure) {
       const { message: error, target } = failure as TargetError;
-      if (error !== this.#reloadFailure && !this.#closing.signal.aborted) {
+      if (error !== this.#reloadFailure?.message && !this.#closing.signal.aborted) {
         this.#logger.warn("the reload will be tried again", { target, error });
       }
       this.#reloading.failed();
-      this.#reloadFailure = error;
+      this.#reloadFailure = failure as TargetError;
     }
     this.#reloadedAt = performance.now();
   }

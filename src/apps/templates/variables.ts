@@ -1,7 +1,7 @@
 /** Builds the variables of a template: `keys`, `services`, `env`, `files` and `vars`. */
 import { isIP } from "node:net";
 import { hostPortOf, type Instance } from "../../client/directory/index.ts";
-import type { TextPair } from "../../client/recipes/index.ts";
+import type { Selection, TextPair } from "../../client/recipes/index.ts";
 import { type Slices, sortInSlices } from "../../common/base/index.ts";
 import type { Texts } from "./files.ts";
 import { allMetadata, type Dictionary, dictionary } from "./language/values.ts";
@@ -10,8 +10,7 @@ import { allMetadata, type Dictionary, dictionary } from "./language/values.ts";
 export type Listed = Pick<Instance, "address" | "tags" | "metadata">;
 
 /** The keys of one prefix, in any order. A template sees `folder` in place of the prefix. */
-export interface Mounted {
-  readonly prefix: string;
+export interface Mounted extends Selection {
   readonly folder: string;
   readonly pairs: readonly TextPair[];
 }

@@ -53,18 +53,30 @@ function partOf(batch: readonly LoadedTemplate[]): Part {
   };
 }
 
+const SOURCE_ONLY = [
+  ...(["source", "prefix", "services", "env", "files", "vars"] as const),
+  ...(["min-keys", "min-instances"] as const),
+];
+
 function readOptions(setting: Setting): TemplateOptions {
   const keys = setting.keys({
-    needed: ["source", "target"],
+    needed: ["target"],
     optional: [
-      ...(["prefix", "services", "env", "files", "vars", "min-keys", "min-instances"] as const),
-      ...(["mode", "owner", "check", "reload", "group", "timeout", "delay"] as const),
+      ...SOURCE_ONLY,
+      ...(["key", "mode", "owner", "check", "reload", "group", "timeout", "delay"] as const),
+      "report",
     ],
   });
+  if (keys.key === undefined && keys.source === undefined)
+    setting.fail("the key source is missing; or give key, to copy a value as it is");
+  if (keys.key !== undefined) {
+    for (const name of SOURCE_ONLY) keys[name]?.fail("does not go with key, which copies a value");
+  }
   const target = keys.target.path();
   if (isSameFile(target, setting.file)) keys.target.fail("the target would replace this file");
   return {
-    source: keys.source.path(),
+    source: keys.source?.path(),
+    key: keys.key?.text(),
     target,
     prefix: keys.prefix && readPrefix(keys.prefix),
     services: keys.services?.oneOrMore().map((name) => name.checked(serviceProblem)),
@@ -82,6 +94,7 @@ function readOptions(setting: Setting): TemplateOptions {
     group: keys.group?.text(),
     timeoutMs: keys.timeout?.durationMs({ minMs: 1 }),
     delayMs: keys.delay?.durationMs(),
+    report: keys.report?.bool(),
     cwd: setting.folder,
   };
 }

@@ -13,6 +13,7 @@ import {
 } from "../../../../src/apps/templates/index.ts";
 import type { Client } from "../../../../src/client/core/index.ts";
 import { Catalog } from "../../../../src/client/directory/index.ts";
+import { Reporter } from "../../../../src/client/rollouts/index.ts";
 import type { KeySpace } from "../../../../src/client/sdk/index.ts";
 import { Space } from "../../../../src/client/sdk/space.ts";
 import { Logger } from "../../../../src/common/observe/index.ts";
@@ -113,7 +114,13 @@ export class Fixture {
   }
 
   #sources(): Sources {
-    return { client: this.#client, catalog: () => this.catalog };
+    return { client: this.#client, catalog: () => this.catalog, reporter: () => this.#reporter() };
+  }
+
+  #reporter(): Reporter {
+    const reporter = new Reporter(this.#client, { machine: "m", ttlSeconds: 60, onError() {} });
+    this.#t.after(() => reporter.close());
+    return reporter;
   }
 
   #newCatalog(): Catalog {
