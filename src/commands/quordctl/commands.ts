@@ -205,6 +205,12 @@ const EXTRA_ROWS: readonly Row[] = [
   ],
   [
     PROGRAMS,
+    "rollout",
+    "Show which machines have the newest settings, or wait for all",
+    () => import("./commands/rollout.ts").then((m) => m.rollout),
+  ],
+  [
+    PROGRAMS,
     "service",
     "List, drain and register the instances of services",
     () => import("./commands/service.ts").then((m) => m.service),

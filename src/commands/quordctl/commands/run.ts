@@ -1,4 +1,5 @@
-import { bytesToKey, quoteBytes } from "../../../common/base/index.ts";
+import { hostname } from "node:os";
+import { bytesToAnyText, bytesToKey, quoteBytes } from "../../../common/base/index.ts";
 import {
   boolFlag,
   durationFlag,
@@ -13,8 +14,14 @@ import {
 import { system } from "../../../common/system/index.ts";
 import { type Naming, type Variable, variablesOf } from "../../../wire/key-files/index.ts";
 import { isStructured, type Property } from "../../../wire/properties/index.ts";
-import { prefixRange } from "../../../client/core/index.ts";
+import { folderPrefix, prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
+import {
+  type KeysState,
+  machineProblem,
+  selectionProblem,
+  stateOf,
+} from "../../../client/rollouts/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
@@ -30,6 +37,7 @@ import {
   respelledKeys,
   warnOfNewNames,
 } from "./folders.ts";
+import type { ReportAs } from "./run-restarts.ts";
 import { reader } from "./stored-keys.ts";
 
 export const run = define({
@@ -60,6 +68,8 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
       5_000,
     ),
     "stop-timeout": durationFlag("time from SIGTERM to SIGKILL in a restart", 10_000),
+    report: boolFlag("with --restart, tell quordctl rollout which keys the program has"),
+    machine: stringFlag("the name of this machine in reports; by default its host name"),
     // The launcher reads this flag, before Node starts.
     "no-init": boolFlag("as process 1 of a container, let the program be the init"),
   },
@@ -68,9 +78,12 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
     if (flags.env.length === 0 || flags.env.includes("")) badArgs("--env has an empty prefix");
     if (flags.restart && !system.hasJobControl)
       badArgs("--restart stops the program by its process group, and Windows has no such groups");
+    if (flags.report && !flags.restart) badArgs("--report needs --restart");
+    if (ctl.given("machine") && !flags.report) badArgs("--machine needs --report");
     const framework = FRAMEWORKS.get(flags.for);
     if (flags.for !== "" && !framework) badArgs("--for must be spring or quarkus");
     if (framework && flags["keep-case"]) badArgs("--keep-case does not go with --for");
+    const report = flags.report ? reportOf(flags.machine, args[0]!, flags.env) : undefined;
     warnOfMistakes(ctl, argv, args);
     ctl.isOutputData = true;
     const client = await ctl.connect(undefined, { isQuiet: true });
@@ -82,8 +95,8 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
       isForWindows: system.hasWindowsVariables,
     };
     let warned = new Set<string>();
-    const read = async () => {
-      const found = await readVariables(reader(ctl, client), folders, naming, framework);
+    const read = async (readKeys: Read) => {
+      const found = await readVariables(readKeys, folders, naming, framework);
       warnOfNewNames(
         ctl,
         found.respelled.filter((key) => !warned.has(key)),
@@ -92,15 +105,19 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
       warned = new Set(found.respelled);
       return found;
     };
-    const prepare = async () => launchOf(args, (await read()).variables);
-    const { variables, unused } = await read();
+    const prepare = async (readKeys: Read) => {
+      const { variables, states } = await read(readKeys);
+      return { launch: launchOf(args, variables), states };
+    };
+    const { variables, unused, states } = await read(reader(ctl, client));
     if (unused.length > 0) ctl.err(`quordctl: ${noVariables(unused)}\n`);
     if (!framework) warnOfSpringLists(ctl, variables);
     const launch = launchOf(args, variables);
     if (flags.restart) {
       const { runWithRestarts } = await import("./run-restarts.ts");
       const times = { withinMs: flags["restart-within"], stopMs: flags["stop-timeout"] };
-      throw new Exit(await runWithRestarts({ ctl, client, folders, prepare, ...times }, launch));
+      const restarts = { ctl, client, folders, prepare, report, ...times };
+      throw new Exit(await runWithRestarts(restarts, { launch, states }));
     }
     ctl.close();
     if (launch.canReplace) become(launch);
@@ -108,6 +125,13 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
     throw new Exit(await supervisor.run(launch));
   },
 });
+
+function reportOf(given: string, name: string, prefixes: readonly string[]): ReportAs {
+  const machine = given || hostname();
+  const selections = prefixes.map((prefix) => ({ prefix: folderPrefix(prefix) }));
+  const problem = machineProblem(machine) ?? selections.map(selectionProblem).find(Boolean);
+  return problem === undefined ? { machine, name } : badArgs(problem);
+}
 
 /**
  * Reads all folders at one revision. `unused` lists the folders that set no variable, and
@@ -119,13 +143,20 @@ async function readVariables(
   folders: readonly Uint8Array[],
   naming: Naming,
   framework: Framework | undefined,
-): Promise<{ variables: Map<string, string>; unused: Uint8Array[]; respelled: string[] }> {
+): Promise<{
+  variables: Map<string, string>;
+  unused: Uint8Array[];
+  respelled: string[];
+  states: KeysState[];
+}> {
   const layers: Property[][] = [];
   const respelled: string[] = [];
+  const states: KeysState[] = [];
   let revision = 0;
   for (const folder of folders) {
     const listing = await list(read, prefixRange(folder), revision);
     revision = listing.revision;
+    states.push(stateOf({ prefix: bytesToAnyText(folder) }, listing.pairs));
     const entries = entriesOf(folder, listing.pairs);
     if (framework) {
       layers.push(orInvalid(below(folder), () => framework.settingsOf(entries, naming)));
@@ -141,7 +172,7 @@ async function readVariables(
   const variables =
     framework?.environmentOf(layers) ??
     new Map(layers.flat().map(({ name, value }) => [name, value]));
-  return { variables, unused, respelled };
+  return { variables, unused, respelled, states };
 }
 
 /** Spring splits a variable at its commas, so the first item of `["a","b"]` would be `["a"`. */

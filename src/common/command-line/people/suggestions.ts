@@ -11,7 +11,7 @@ export const COMMAND_NAMES: Readonly<Record<ProgramName, string>> = {
   quordctl:
     "alarm apply auth check compaction completion console defrag del diff doctor downgrade elect " +
     "endpoint export get help history import lease lock make-mirror member move-leader options " +
-    "policy put role rollback run service snapshot top tree txn usage user version watch",
+    "policy put role rollback rollout run service snapshot top tree txn usage user version watch",
   quordutl: "backup certs completion defrag hashkv help migrate snapshot takeover verify version",
 };
 
