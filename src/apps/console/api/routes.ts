@@ -26,6 +26,7 @@ import {
 import { previewOf } from "./preview.ts";
 import { renameKey } from "./rename.ts";
 import type { Route } from "./request.ts";
+import { getRollout } from "./rollout.ts";
 import { searchKeys } from "./search.ts";
 import {
   checkKeys,
@@ -60,6 +61,7 @@ export const ROUTES: Readonly<
   "POST /api/policies/check": { handler: postCheck, parameters: ["key"], takesBytes: true },
   "GET /api/usage": { handler: getUsage, parameters: ["prefix"] },
   "GET /api/value": { handler: getValue, parameters: ["key", "rev"] },
+  "GET /api/rollout": { handler: getRollout, parameters: ["name"] },
   "GET /api/folder": { handler: listFolder, parameters: ["prefix", "after", "rev"] },
   "GET /api/compare": { handler: getComparison, parameters: ["from", "to", "offset"] },
   "POST /api/edits": { handler: saveEdits, parameters: [] },

@@ -18,6 +18,7 @@ import {
 } from "../value/index.ts";
 import { Browser } from "./browser.tsx";
 import { Feed } from "./feed.tsx";
+import { Machines } from "./machines.tsx";
 import { PastDialog, PastNotice } from "./past.tsx";
 import { parentOf, SLASH, unlessEmpty } from "./paths.ts";
 
@@ -64,6 +65,7 @@ export function KeysView() {
               <ValuePane keyBytes={key} revision={rev} />
             </>
           )}
+          {rev === undefined && <Machines name={key ?? prefix} />}
           {rev === undefined && <UnsavedBar />}
         </div>
         {rev === undefined && <Feed key={bytesToKey(prefix)} prefix={prefix} />}
