@@ -42,8 +42,8 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     tls: { kind: "edge", imports: "base timers system files sockets x509" },
     "key-files": { kind: "pure", imports: "base" },
     properties: { kind: "pure", imports: "base", types: "key-files" },
-    "settings-files": { kind: "pure", imports: "base key-files properties" },
     policy: { kind: "pure", imports: "base proto" },
+    "settings-files": { kind: "pure", imports: "base key-files properties", types: "policy" },
   },
   client: {
     core: {
@@ -106,7 +106,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       imports: "base timers proto http1 http2 grpc sockets tls api",
     },
     credentials: { kind: "edge", imports: "base timers files proto x509 tls", types: "api" },
-    schemas: { kind: "edge", imports: "base timers policy", types: "api" },
+    schemas: { kind: "edge", imports: "base timers key-files policy settings-files", types: "api" },
     tracing: {
       kind: "edge",
       imports: "base timers proto grpc sockets tls core",
@@ -162,7 +162,11 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     agent: { kind: "edge", imports: "*" },
     console: { kind: "edge", imports: "*", folders: "access api ." },
     "console-loader": { kind: "edge", imports: "base", types: "console" },
-    "console-ui": { kind: "edge", imports: "base key-files policy", types: "console" },
+    "console-ui": {
+      kind: "edge",
+      imports: "base key-files policy settings-files",
+      types: "console",
+    },
   },
   commands: {
     quord: { kind: "edge", imports: "*" },

@@ -6,7 +6,7 @@
  * in it; `read-json.ts` and `read-yaml.ts` parse it into the tree that `flatten.ts` turns into keys;
  * `write-tree.ts` goes the other way. `variables.ts` makes keys an environment, which `dotenv.ts`
  * writes. `pasted-space.ts` finds no-break spaces, also for the agent's file. `dumps.ts`
- * recognizes and reads the dumps of etcd and Consul.
+ * recognizes and reads the dumps of etcd and Consul. `whole-yaml.ts` is for files that stay whole.
  */
 export { quoteForDotenv, readDotenv } from "./dotenv.ts";
 export { DUMP_COMMANDS, type Dump, likenessToDump, readDump } from "./dumps.ts";
@@ -30,7 +30,8 @@ export {
   writeKeyFile,
 } from "./key-file.ts";
 export { pastedSpaceInYaml, pastedSpaceProblem } from "./pasted-space.ts";
-export { isYamlNull } from "./plain-scalars.ts";
+export { isYamlNull, literalOfPlain } from "./plain-scalars.ts";
+export { readJson } from "./read-json.ts";
 export { readYamlDocuments } from "./read-yaml.ts";
 export { EncodingError, Source, type Warn } from "./source.ts";
 export { isAllowed, type Naming, type Variable, variableName, variablesOf } from "./variables.ts";

@@ -22,3 +22,8 @@ export function literalOf(plain: string): string | undefined {
   const [number, sign = "", whole, fraction, exponent = ""] = DECIMAL.exec(plain) ?? [];
   return number && `${sign}${whole || 0}${fraction ? `.${fraction}` : ""}${exponent}`;
 }
+
+/** The JSON of any scalar; undefined if it is a text, or doubtful. */
+export function literalOfPlain(plain: string): string | undefined {
+  return isDoubtful(plain) ? undefined : literalOf(plain);
+}

@@ -67,7 +67,7 @@ class JsonReader {
       if (this.#peek() !== '"') this.#expected("a name in double quotes");
       const at = this.#at;
       const name = this.#string();
-      claim(name, at);
+      if (!this.#source.isWhole) claim(name, at);
       if (!this.#take(":")) this.#expected("a colon");
       members.push({ name, at, value: this.#value(depth, name) });
     });
@@ -97,7 +97,8 @@ class JsonReader {
       this.#at += piece.length;
     }
     const text = JSON.parse(source.text.slice(start, ++this.#at)) as string;
-    return text.isWellFormed() ? text : source.fail(start, "an escape is half a surrogate pair");
+    if (text.isWellFormed() || source.isWhole) return text;
+    return source.fail(start, "an escape is half a surrogate pair");
   }
 
   /** Skips white space, and returns the next character without consuming it. */

@@ -5,10 +5,19 @@ import { base64ToBytes, bytesToAnyText, quoteText } from "../../common/base/inde
 import { JSON_LITERAL, type Member, TOO_DEEP, type Tree } from "./flatten.ts";
 import { pastedSpaceInYaml } from "./pasted-space.ts";
 import type { Source } from "./source.ts";
+import { wholeDocuments } from "./whole-yaml.ts";
 
 /** The limit for the nodes that all aliases expand to. Nine lines can expand to a billion. */
 const ALIASED_NODES_MAX = 1_000_000;
 const STANDARD_TAG = /^tag:yaml\.org,2002:(str|binary|int|float|bool|null|timestamp|map|seq)$/;
+const OPTIONS = {
+  schema: "failsafe",
+  resolveKnownTags: false,
+  merge: false,
+  prettyErrors: false,
+  // The library's check for duplicate names takes quadratic time, so `YamlReader` does that check.
+  uniqueKeys: false,
+} as const;
 
 /**
  * Parses one document of a YAML file; undefined if the file has no content. `document` counts the
@@ -37,22 +46,19 @@ export function readYamlDocuments(source: Source): Tree[] {
 }
 
 function filledDocuments(source: Source): Document.Parsed[] {
+  const documents = source.isWhole ? wholeDocuments(source, OPTIONS) : strictDocuments(source);
+  return documents.filter(({ contents }) => !isNothing(contents));
+}
+
+function strictDocuments(source: Source): Document.Parsed[] {
   const pasted = pastedSpaceInYaml(source.text);
   if (pasted !== undefined) source.refusePastedSpace(pasted);
-  const documents = parseAllDocuments(source.text, {
-    schema: "failsafe",
-    resolveKnownTags: false,
-    merge: false,
-    prettyErrors: false,
-    // The library's check for duplicate names takes quadratic time, so `YamlReader` does that
-    // check.
-    uniqueKeys: false,
-  });
+  const documents = parseAllDocuments(source.text, OPTIONS);
   const [error] = "empty" in documents ? documents.errors : documents.flatMap((one) => one.errors);
   if (error?.code === "RESOURCE_EXHAUSTION") source.fail(error.pos[0], TOO_DEEP);
   // Cut the message short: some quote the file, which may hold secrets or terminal escapes.
   if (error !== undefined) source.fail(error.pos[0], error.message.split(/: |[^ -~]/)[0]!);
-  return documents.filter(({ contents }) => !isNothing(contents));
+  return documents;
 }
 
 function isNothing(node: ParsedNode | null): boolean {
@@ -74,7 +80,7 @@ class YamlReader {
     const [at] = node.range;
     if (isAlias(node)) return this.#aliased(node.source, at);
     const { anchor, tag } = node;
-    if (tag !== undefined && !STANDARD_TAG.test(tag))
+    if (tag !== undefined && !STANDARD_TAG.test(tag) && !this.#source.isWhole)
       this.#source.fail(at, `the tag ${quoteText(tag)} is unknown; a text needs quotes before a !`);
     // An anchor is undefined inside its own node, so that no tree can contain itself.
     if (anchor !== undefined) this.#anchors.delete(anchor);
@@ -90,7 +96,10 @@ class YamlReader {
   #aliased(name: string, at: number): Tree {
     const source: Source = this.#source;
     const anchor = this.#anchors.get(name);
-    if (anchor === undefined) source.fail(at, `no anchor ${quoteText(name)} ends before its alias`);
+    if (anchor === undefined) {
+      const shown = source.isWhole ? "of this name" : quoteText(name);
+      source.fail(at, `no anchor ${shown} ends before its alias`);
+    }
     this.#nodes += anchor.nodes;
     this.#aliasedNodes += anchor.nodes;
     if (this.#aliasedNodes <= ALIASED_NODES_MAX) return anchor.tree;
@@ -106,7 +115,8 @@ class YamlReader {
         text: bytesToAnyText(bytes ?? this.#source.fail(at, "not base64")),
       };
     }
-    if (!text.isWellFormed()) this.#source.fail(at, "an escape is half a surrogate pair");
+    if (!text.isWellFormed() && !this.#source.isWhole)
+      this.#source.fail(at, "an escape is half a surrogate pair");
     const isPlain = type === "PLAIN" && !tag.endsWith(":str");
     const isLiteral = isPlain && (text === "" || this.#source.match(JSON_LITERAL, at) === text);
     const isTyped = isPlain || /:(?:int|float|bool|null)$/.test(tag);
@@ -123,18 +133,27 @@ class YamlReader {
     const members = new Map<string, Member>();
     for (const pair of items) {
       const [at] = pair.key.range;
-      const name = this.tree(pair.key);
-      if (!("text" in name)) source.fail(at, "a name must be a text; {{ and [ need quotes");
+      const name = this.#name(pair.key);
       const value: Tree = pair.value ? this.tree(pair.value) : { kind: "literal", at, text: "" };
       if (isScalar(pair.key) && pair.key.type === "PLAIN" && name.text === "<<") {
         for (const member of this.#merged(value, at))
           if (!members.has(member.name)) members.set(member.name, member);
       } else {
-        claim(name.text, at);
+        // To YAML, the number 1 and the text "1" are two names, although they would be one key.
+        claim(source.isWhole && name.kind === "literal" ? `\0${name.text}` : name.text, at);
         members.set(name.text, { name: name.text, at, value });
       }
     }
     return [...members.values()];
+  }
+
+  /** In a whole file, a list such as Spring's `[/staff/**]` is a name, as it is typed. */
+  #name(node: ParsedNode): Extract<Tree, { text: string }> {
+    const name = this.tree(node);
+    if ("text" in name) return name;
+    const [at, end] = node.range;
+    if (this.#source.isWhole) return { kind: "text", at, text: this.#source.text.slice(at, end) };
+    return this.#source.fail(at, "a name must be a text; {{ and [ need quotes");
   }
 
   #merged(value: Tree, at: number): Member[] {

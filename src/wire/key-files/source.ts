@@ -22,9 +22,15 @@ export class EncodingError extends KeyFileError {
 export class Source {
   /** Without a byte order mark. Each line ends with a line feed alone. */
   readonly text: string;
+  /**
+   * The file is stored as it is, and not cut into keys. The readers then allow all that parses,
+   * and their errors repeat no name, since the names are a part of the stored value.
+   */
+  readonly isWhole: boolean;
 
   /** Reads UTF-8, or UTF-16 after a byte order mark. Throws `KeyFileError`. */
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, { isWhole = false } = {}) {
+    this.isWhole = isWhole;
     this.text = decode(bytes)
       .replace(/^\uFEFF/, "")
       .replaceAll(/\r\n?/g, "\n");
@@ -32,13 +38,13 @@ export class Source {
     if (nul >= 0) {
       const problem = "a NUL byte, as in UTF-16 without a byte order mark";
       const example = bytes.indexOf(0) % 2 === 0 ? "utf-16be" : "utf-16le";
-      throw new EncodingError(`${this.#placeOf(nul)}: ${problem}`, example);
+      throw new EncodingError(`${this.placeOf(nul)}: ${problem}`, example);
     }
     const stray = this.text.search(/\p{Surrogate}/u);
     if (stray >= 0) {
       // Two Chinese characters are four bytes above ASCII, which Latin text rarely has in a row.
       const example = /[\x80-\xff]{4}/.test(bytesToKey(bytes)) ? "gbk" : "windows-1252";
-      throw new EncodingError(`${this.#placeOf(stray)}: the file is not in UTF-8`, example);
+      throw new EncodingError(`${this.placeOf(stray)}: the file is not in UTF-8`, example);
     }
   }
 
@@ -52,8 +58,8 @@ export class Source {
   fail(at: number, problem: string): never {
     // No format has such a first line, and each parser would blame something else.
     if (this.text.startsWith("```"))
-      throw new KeyFileError(`${this.#placeOf(0)}: remove the code fence of Markdown`);
-    throw new KeyFileError(`${this.#placeOf(at)}: ${problem}`);
+      throw new KeyFileError(`${this.placeOf(0)}: remove the code fence of Markdown`);
+    throw new KeyFileError(`${this.placeOf(at)}: ${problem}`);
   }
 
   /** Returns a function that warns of an index of the text. Only the first few warnings are told. */
@@ -62,12 +68,12 @@ export class Source {
     return (at, warning) => {
       if (warnings > WARNINGS_MAX) return;
       const text = warnings++ < WARNINGS_MAX ? warning : "more warnings from here on are not shown";
-      warn?.(`${this.#placeOf(at)}: ${text}`);
+      warn?.(`${this.placeOf(at)}: ${text}`);
     };
   }
 
   /** The line and the column of an index of the text. */
-  #placeOf(at: number): string {
+  placeOf(at: number): string {
     const lines = this.#linesBefore(at);
     const column = Array.from(lines.at(-1)!).length + 1;
     return `line ${lines.length}, column ${column}`;
@@ -94,7 +100,8 @@ export class Source {
       places.set(name, at);
       if (first === undefined) return;
       const line = this.#linesBefore(first).length;
-      this.fail(at, `${quoteText(name)} is set in line ${line} already${advice}`);
+      const shown = this.isWhole ? "this name" : quoteText(name);
+      this.fail(at, `${shown} is set in line ${line} already${advice}`);
     };
   }
 }

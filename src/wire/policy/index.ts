@@ -1,8 +1,9 @@
 /**
  * What members and clients both know of policies. A policy says what one prefix may hold, and is an
  * ordinary key. `policy.ts` has its format, and `refusals.ts` the errors that a policy causes.
- * `holders.ts` has the terms of shares, which need no policy.
+ * `files.ts` says which keys are files. `holders.ts` has the terms of shares, which need no policy.
  */
+export { type FileFormat, fileFormatOf, isSyntaxProblem, syntaxProblem } from "./files.ts";
 export {
   amountText,
   exceededShare,
@@ -15,6 +16,7 @@ export {
   shareExceeded,
 } from "./holders.ts";
 export {
+  checksValues,
   encodePolicy,
   isPolicyKey,
   isShallow,

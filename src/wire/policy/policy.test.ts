@@ -23,13 +23,21 @@ test("of a later version, the known fields hold and the rest is reported", () =>
   assert.match(problems.join("\n"), /^version must be 1.*\nthe field "maxRate"/);
 });
 
+test("parse is stored only if it is true, so that earlier releases read all other policies", () => {
+  const encoded = (parse: unknown) => encodePolicy(readPolicy({ prefix: "", parse }).policy!);
+  assert.equal(encoded(true), '{"version":1,"prefix":"","parse":true,"mode":"enforce"}');
+  assert.equal(encoded(false), '{"version":1,"prefix":"","mode":"enforce"}');
+  const problemsOf = (parse: unknown) => readPolicy({ prefix: "", parse }).problems;
+  assert.deepEqual([false, "yes"].map(problemsOf), [[], ["parse must be true or false"]]);
+});
+
 test("a policy refuses nothing if its prefix or its mode is unclear", () => {
   assert.equal(stored('{"version":1,"maxKeys":0}').policy, undefined);
   assert.equal(stored('{"version":1,"prefix":"a","mode":"wran"}').policy?.mode, "warn");
 });
 
 test("whatever is understood of any fields is stored and read again without a problem", () => {
-  const names = fc.constantFrom("maxBytes", "maxKeys", "schema", "audit", "mode", "x");
+  const names = fc.constantFrom("maxBytes", "maxKeys", "parse", "schema", "audit", "mode", "x");
   const fields = fc.dictionary(names, fc.oneof(fc.nat(), fc.jsonValue()));
   const property = fc.property(fields, fc.string(), (others, prefix) => {
     const text = encodePolicy(stored(JSON.stringify({ ...others, prefix })).policy!);

@@ -2,7 +2,7 @@
  * A policy is stored under `quord-policies/NAME`, as JSON in UTF-8:
  *
  *   {"version":1,"prefix":"shop/","maxBytes":67108864,"maxKeys":10000,"maxDelete":10,
- *    "schema":{"type":"object"},"audit":"writes","mode":"warn"}
+ *    "parse":true,"schema":{"type":"object"},"audit":"writes","mode":"warn"}
  *
  * Only `version` and `prefix` are required.
  */
@@ -39,6 +39,8 @@ export interface Policy {
   readonly maxKeys?: number;
   /** The most keys that one request may delete. 0 forbids deletes. */
   readonly maxDelete?: number;
+  /** Keys that `fileFormatOf` takes for files must parse, and the schema describes their content. */
+  readonly parse?: true;
   /** A JSON Schema of draft 4 to 2020-12, for the object that `watchConfig` makes of the prefix. */
   readonly schema?: object | boolean;
   /** The calls that get a line in the audit log: writes, or reads and refusals as well. */
@@ -52,6 +54,11 @@ export interface PolicyReading {
   readonly policy: Policy | undefined;
   /** A sentence for each part that was not understood. */
   readonly problems: readonly string[];
+}
+
+/** Whether a policy has a rule about the content of values. */
+export function checksValues({ parse, schema }: Policy): boolean {
+  return parse === true || schema !== undefined;
 }
 
 export function policyKey(name: string): Uint8Array {
@@ -87,8 +94,8 @@ export function isTooLong(policy: Policy): boolean {
 }
 
 function jsonOf(policy: Policy): string {
-  const { prefix, maxBytes, maxKeys, maxDelete, schema, audit, mode } = policy;
-  const fields = { prefix, maxBytes, maxKeys, maxDelete, schema, audit, mode };
+  const { prefix, maxBytes, maxKeys, maxDelete, parse, schema, audit, mode } = policy;
+  const fields = { prefix, maxBytes, maxKeys, maxDelete, parse, schema, audit, mode };
   return JSON.stringify({ version: VERSION, ...fields });
 }
 
@@ -132,6 +139,8 @@ export function readPolicy(fields: unknown): PolicyReading {
     maxBytes: take("maxBytes", asSize),
     maxKeys: take("maxKeys", asCount),
     maxDelete: take("maxDelete", asCount),
+    // `false` is left out, so that releases without this field understand the stored policy.
+    parse: take("parse", oneOf(true, false)) || undefined,
     schema: take("schema", asSchema),
     audit: take("audit", oneOf("writes", "all")),
   };
@@ -152,6 +161,7 @@ const EXPECTED = {
   maxBytes: "a size such as 64MiB, 2GB or 4096",
   maxKeys: "a whole number, 0 or more",
   maxDelete: "a whole number, 0 or more",
+  parse: "true or false",
   schema: `a JSON Schema: an object that is nested at most ${SCHEMA_DEPTH_MAX} deep`,
   audit: '"writes" or "all"',
   mode: '"enforce" or "warn"',

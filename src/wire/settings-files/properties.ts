@@ -7,7 +7,7 @@ import {
   quoteText,
   textToBytes,
 } from "../../common/base/index.ts";
-import { Source, type Warn } from "../key-files/index.ts";
+import { Source, type Tree, unlessInvalid, type Warn } from "../key-files/index.ts";
 import { isStructured, propertyName } from "../properties/index.ts";
 import {
   activeTexts,
@@ -58,6 +58,24 @@ export function readProperties(
   if (document === 0) return joinedWithoutChoice(documents, say);
   const missing = `the file ends before document ${document}`;
   return documents[document - 1]?.texts ?? source.fail(source.text.length, missing);
+}
+
+/**
+ * The documents of a file that is stored whole, as maps of plain scalars. Java reads any bytes, so
+ * this throws `KeyFileError` only for a wrong escape.
+ */
+export function readPropertyDocuments(bytes: Uint8Array): { source: Source; documents: Tree[] } {
+  const source =
+    unlessInvalid(() => new Source(bytes)) ??
+    new Source(textToBytes(bytesToKey(bytes).replaceAll("\0", "\uFFFD")));
+  const documents = sectionsOf(source).map(({ pairs }): Tree => {
+    const members = pairs.map(({ key: name, value: text, range: [at, , , end] }) => {
+      refuseBadEscapes(source, source.text.slice(at, end), at);
+      return { name, at, value: { kind: "plain", at, text } as const };
+    });
+    return { kind: "map", at: members[0]!.at, members };
+  });
+  return { source, documents };
 }
 
 function joinedWithoutChoice(documents: readonly Document[], say: Tell): Map<string, string> {

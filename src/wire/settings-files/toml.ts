@@ -23,6 +23,8 @@ export function readToml(source: Source): Tree {
       throw new KeyFileError("a string has over 100,000 characters, or values nest too deep");
     if (!(error instanceof ParseError)) throw error;
     source.refusePastedSpace(error.index);
+    // The library quotes the file only after these words.
+    if (source.isWhole) source.fail(error.index, error.message.replace(/(?<=code point).*/s, ""));
     const advice = isInUnquotedValue(source, error.index)
       ? '; in TOML, text needs quotes, as in name = "text"; if the file is INI, add --format=ini'
       : "";

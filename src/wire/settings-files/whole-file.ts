@@ -1,0 +1,23 @@
+/**
+ * Parses a settings file that is stored in one key. Unlike an import, this makes no keys, so it
+ * refuses only what does not parse.
+ */
+import { readJson, readYamlDocuments, Source, type Tree } from "../key-files/index.ts";
+import type { FileFormat } from "../policy/index.ts";
+import { readPropertyDocuments } from "./properties.ts";
+import { readToml } from "./toml.ts";
+
+export interface WholeFile {
+  readonly source: Source;
+  /** Those that have content. */
+  readonly documents: readonly Tree[];
+}
+
+/** Throws `KeyFileError`, whose message repeats no part of the file, not even a name. */
+export function readWholeFile(bytes: Uint8Array, format: FileFormat): WholeFile {
+  if (format === "properties") return readPropertyDocuments(bytes);
+  const source = new Source(bytes, { isWhole: true });
+  if (format === "YAML") return { source, documents: readYamlDocuments(source) };
+  const tree = format === "TOML" ? readToml(source) : readJson(source);
+  return { source, documents: [tree ?? source.fail(0, "expected a value, but the file ends")] };
+}
