@@ -1,6 +1,11 @@
 import { textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import { encodePolicy, POLICY_PREFIX, type Policy } from "../../wire/policy/index.ts";
+import {
+  encodePolicy,
+  POLICY_PREFIX,
+  type Policy,
+  readStoredPolicy,
+} from "../../wire/policy/index.ts";
 import { type api, CODE } from "../../wire/proto/index.ts";
 import {
   asStatusError,
@@ -21,6 +26,8 @@ const ANSWER_MS = 2000;
 const ATTEMPTS_MAX = 20;
 /** A policy whose trial compiles a schema, and finds no key to check. */
 const PROBE: Policy = { prefix: POLICY_PREFIX, schema: true, mode: "warn" };
+const MISREADS_FILES =
+  "until it is upgraded, it checks files against the schema without parsing them, and may refuse good ones";
 
 /** What `setPolicy` or `deletePolicy` has written. A deletion has no `policy`. */
 export interface PolicyChange {
@@ -138,11 +145,12 @@ function verdictOf(answer: api.PolicyListResponse | StatusError, change: PolicyC
   const status = answer.policies.find((one) => one.name === name && one.modRevision === revision);
   // The policy was deleted or replaced, or the caller may write it but not read it.
   if (status === undefined) return READY;
-  if (status.problems.length > 0)
-    return {
-      state: "partial",
-      detail: `does not enforce all of it: ${status.problems.join("; ")}`,
-    };
+  if (status.problems.length > 0) {
+    const { policy: enforced } = readStoredPolicy(textToBytes(status.policy));
+    const misreads = policy?.parse && !enforced?.parse && enforced?.schema !== undefined;
+    const problems = [...status.problems, ...(misreads ? [MISREADS_FILES] : [])];
+    return { state: "partial", detail: `does not enforce all of it: ${problems.join("; ")}` };
+  }
   const needsCount = policy?.maxBytes !== undefined || policy?.maxKeys !== undefined;
   if (status.isCounted || !needsCount) return READY;
   return {

@@ -2,6 +2,7 @@
 import { quoteText, textToBytes } from "../../common/base/index.ts";
 import {
   brokenPolicy,
+  checksValues,
   encodePolicy,
   isTooLong,
   nameProblem,
@@ -53,7 +54,7 @@ export interface Trial {
   readonly skippedRules: readonly string[];
   /** What may not mean what its author expects, such as an unknown keyword of the schema. */
   readonly warnings: readonly string[];
-  /** The first 100 stored keys that break the schema. `brokenCount` counts all. */
+  /** The first 100 stored keys that break `parse` or the schema. `brokenCount` counts all. */
   readonly broken: readonly { readonly key: Uint8Array; readonly problem: string }[];
   readonly brokenCount: number;
   /** Why not all stored keys were checked against the schema; undefined if all were. */
@@ -90,7 +91,7 @@ async function runTrial(
   const answer = await ifImplemented(caller.call(policies.try, { name, policy: value }));
   const { stops = [], skippedRules = [], broken = [], brokenCount = 0 } = answer ?? {};
   const warnings = [...(isTooLong(policy) ? [SHORTENED] : []), ...(answer?.warnings ?? [])];
-  const isUntried = answer === undefined && policy.schema !== undefined;
+  const isUntried = answer === undefined && checksValues(policy);
   const unchecked = isUntried ? "the member that answered checks no schemas" : answer?.unchecked;
   return {
     policy,

@@ -38,13 +38,14 @@ export interface Outcome {
 /**
  * Rejects with `StatusError` unless the caller may make every write. The writes are sent in the
  * failure branch of a transaction without comparisons: a server checks the permissions for that
- * branch, but never runs it. The values are left out, until a policy's schema refuses an empty one.
+ * branch, but never runs it. The values are left out, until a policy refuses an empty one.
  */
 export function checkRights(source: Source, plan: Writes): Promise<void> {
   let operation = withoutValue;
   const check = (part: readonly KeyChange[]): Promise<unknown> =>
     source.call(kv.txn, { failure: part.map(operation) }).catch((error: Error) => {
-      if (operation === operationOf || ruleOfRefusal(error.message)?.rule !== "schema") throw error;
+      const rule = ruleOfRefusal(error.message)?.rule;
+      if (operation === operationOf || (rule !== "schema" && rule !== "parse")) throw error;
       operation = operationOf;
       return check(part);
     });

@@ -68,6 +68,7 @@ const POLICY_SCHEMAS = {
     ),
     "maxKeys?": COUNT,
     "maxDelete?": about(COUNT, "The most keys that one request may delete"),
+    "parse?": about(FLAG, "Keys that end in .yaml, .yml, .json, .toml or .properties must parse"),
     "schema?": about({ anyOf: [{ type: "object" }, FLAG] }, "A JSON Schema of draft 4 to 2020-12"),
     "audit?": oneOf("writes", "all"),
     "mode?": oneOf("enforce", "warn"),
@@ -98,7 +99,7 @@ const POLICY_SCHEMAS = {
     warnings: about(listOf(TEXT), "Parts of the schema that may not mean what its author expects"),
     broken: about(
       listOf(object({ ...KEY, problem: TEXT })),
-      "The first keys that break the schema",
+      "The first keys that do not parse, or break the schema",
     ),
     brokenCount: COUNT,
     "unchecked?": about(TEXT, "Why not all stored keys were checked"),
@@ -224,7 +225,7 @@ const CONDITIONS = [
 
 /** What each status of an error means. */
 const PROBLEMS: Readonly<Record<string, string>> = {
-  400: "The request is malformed, names a future revision, or breaks the schema of a policy",
+  400: "The request is malformed, names a future revision, or has a value that a policy refuses",
   401: "Credentials are missing or wrong",
   403: "The user lacks a permission, or a foreign web page has sent the request",
   404: "The key, the instance or the policy does not exist",

@@ -7,6 +7,7 @@
  *   outline.ts        which keywords are accepted; `references.ts` finds where each `$ref` leads
  *   patterns.ts       regular expressions of JavaScript and of Go
  *   key-schema.ts     follows the segments of a key through a schema
+ *   files.ts          a value that is a settings file, with `parse`
  *   readings.ts       a value as JSON and as text
  *   values.ts         ajv, and its errors in words that repeat no value
  *   keywords.ts       the keywords that replace ajv's, with the arithmetic of `numbers.ts`

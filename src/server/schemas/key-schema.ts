@@ -13,13 +13,14 @@ import { VALUE_BYTES_MAX } from "./protocol.ts";
 import { readingsOf } from "./readings.ts";
 import { valueAt } from "./references.ts";
 import { allowedNames, alternatives, broken, printable, quoted } from "./texts.ts";
-import { type Compiling, Values } from "./values.ts";
+import { type Compiling, type Locate, Values } from "./values.ts";
 
 const PROBLEMS_MAX = 5;
 const LISTED_MAX = 100;
 /** The most segments of a key and levels of its value. Many more overflow the stack of `watchConfig`. */
 const DEPTH_MAX = 1000;
-const TOO_DEEP = "it is nested too deeply to be checked";
+export const TOO_DEEP = "it is nested too deeply to be checked";
+export const TOO_LARGE = `a value of more than ${VALUE_BYTES_MAX} bytes cannot be checked`;
 /** The keywords that are skipped in a folder. `if` stands for `then` and `else` as well. */
 const BETWEEN_KEYS = [
   "required",
@@ -89,6 +90,31 @@ export class KeySchema {
     }
   }
 
+  /**
+   * The segments that lead to the part of the schema for a file. There are none, so that the whole
+   * schema describes the file, unless the schema has a property with the file's name.
+   */
+  placeOfFile(name: string): string[] {
+    const segments = name.split("/").filter(Boolean);
+    return this.#outline.names.has(segments.at(-1)!) ? segments : [];
+  }
+
+  /** The rule that a parsed value breaks at the place to which the segments lead. */
+  problemAt(segments: readonly string[], value: unknown, locate: Locate): string | undefined {
+    const atEnd = (part: Schema) => this.#values.problemOf(part, value, locate);
+    return this.#follow(this.#outline.root, 0, { segments, atEnd });
+  }
+
+  /** Whether a parsed value does not fit its place, and the schema asks for a text there. */
+  needsText(segments: readonly string[], value: unknown): boolean {
+    let isAsked = false;
+    const atEnd = (part: Schema): string | undefined => {
+      isAsked ||= this.#asksForText(part);
+      return this.#values.problemOf(part, value);
+    };
+    return this.#follow(this.#outline.root, 0, { segments, atEnd }) !== undefined && isAsked;
+  }
+
   /** The rules that `problemOf` does not check, each as `KEYWORD at POINTER`. */
   skipped(): string[] {
     const { root, pointers, formats } = this.#outline;
@@ -120,10 +146,8 @@ export class KeySchema {
     const follow = (atEnd: Walk["atEnd"]) =>
       this.#follow(this.#outline.root, 0, { segments, atEnd });
     if (segments.length > DEPTH_MAX) return TOO_DEEP;
-    if (bytes.length > VALUE_BYTES_MAX) {
-      const problem = `a value of more than ${VALUE_BYTES_MAX} bytes cannot be checked`;
-      return follow((part) => (Object.keys(part).length > 0 ? problem : undefined));
-    }
+    if (bytes.length > VALUE_BYTES_MAX)
+      return follow((part) => (Object.keys(part).length > 0 ? TOO_LARGE : undefined));
     if (!isUtf8(bytes)) return "must be text in UTF-8";
     let first: string | undefined;
     const text = bytesToText(bytes);

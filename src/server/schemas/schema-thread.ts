@@ -3,6 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { parseExactJson } from "../../common/base/index.ts";
 import { threadCpuMs } from "../../common/timers/index.ts";
 import type { SchemaAnswer, SchemaJob } from "../api/index.ts";
+import { problemOfFile } from "./files.ts";
 import { compile, type KeySchema } from "./key-schema.ts";
 import { STEP } from "./protocol.ts";
 
@@ -36,9 +37,12 @@ function answer(job: SchemaJob): SchemaAnswer {
   const problems: string[] = [];
   const end = performance.now() + TURN_MS;
   const before = threadCpuMs();
-  for (const { name, value } of job.entries) {
+  for (const { name, value, format } of job.entries) {
     Atomics.store(step, 0, problems.length);
-    problems.push(schema.problemOf(name, value) ?? "");
+    const problem = format
+      ? problemOfFile(schema, name, value, format)
+      : schema.problemOf(name, value);
+    problems.push(problem ?? "");
     if (performance.now() > end) break;
   }
   const slow = threadCpuMs() - before > SLOW_MS && ({ wasSlow: true } as const);

@@ -100,7 +100,8 @@ export class Validator implements SchemaPort {
 
 /** The bytes are copied first, because a message would carry the whole buffer of each view. */
 function send({ worker, step }: Thread, { schema, entries }: SchemaJob): void {
-  const copies = entries.map(({ name, value }) => ({
+  const copies = entries.map(({ name, value, format }) => ({
+    format,
     name: new Uint8Array(name),
     value: new Uint8Array(value.subarray(0, VALUE_BYTES_MAX + 1)),
   }));

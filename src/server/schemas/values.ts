@@ -9,6 +9,9 @@ import { alternatives, broken, demandOf } from "./texts.ts";
 /** Runs the compilation of a part of a schema, which happens at the first value that needs it. */
 export type Compiling = <T>(work: () => T) => T;
 
+/** Gives the line and the column of a path within a value. */
+export type Locate = (path: readonly string[]) => string;
+
 export class Values {
   readonly #compiling: Compiling;
   /** ajv has a cache too, but does not tell whether a part has yet to be compiled. */
@@ -51,10 +54,12 @@ export class Values {
   }
 
   /** The rule of this part of the schema that the value breaks; undefined if it fits. */
-  problemOf(part: Schema, value: unknown): string | undefined {
+  problemOf(part: Schema, value: unknown, locate?: Locate): string | undefined {
     const validate = this.#validatorOf(part);
     try {
-      return validate(value) ? undefined : this.#sentenceOf(validate.errors!, value);
+      if (validate(value)) return undefined;
+      const sentence = this.#sentenceOf(validate.errors!, value);
+      return locate ? `${locate(pathOf(validate.errors!.at(-1)!))}: ${sentence}` : sentence;
     } finally {
       // The errors refer to the value, which must not stay in memory with the compiled schema.
       validate.errors = null;
@@ -113,6 +118,11 @@ export class Values {
     }
     return place;
   }
+}
+
+/** The path of the value that an error is about, or of the property that is one too many. */
+function pathOf({ instancePath, params: { additionalProperty = [] } }: ErrorObject): string[] {
+  return namesOf(instancePath).concat(additionalProperty);
 }
 
 function fitsNoBranch({ keyword, params }: ErrorObject): boolean {

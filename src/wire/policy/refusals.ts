@@ -1,7 +1,7 @@
 import { CODE, type Failure } from "../proto/index.ts";
 
 /** The fields of a policy that a request can break. */
-export const RULES = ["maxBytes", "maxKeys", "maxDelete", "schema"] as const;
+export const RULES = ["maxBytes", "maxKeys", "maxDelete", "parse", "schema"] as const;
 export type Rule = (typeof RULES)[number];
 
 /** No client retries these codes in a loop, or takes them for a member that is down. */
@@ -9,6 +9,7 @@ const CODES: Readonly<Record<Rule, number>> = {
   maxBytes: CODE.resourceExhausted,
   maxKeys: CODE.resourceExhausted,
   maxDelete: CODE.failedPrecondition,
+  parse: CODE.invalidArgument,
   schema: CODE.invalidArgument,
 };
 

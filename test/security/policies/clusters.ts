@@ -1,5 +1,6 @@
 /** Policies in clusters of three members. */
 import assert from "node:assert/strict";
+import { connect } from "../../../src/client/sdk/index.ts";
 import { LAST_QUORD } from "../../compatibility/releases/releases.ts";
 import { KV } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
@@ -93,6 +94,27 @@ export async function snapshot(): Promise<void> {
   await assert.rejects(put(late.client, "kept/more"), refusedBy("kept", "maxKeys"));
   await put(late.client, "deleted/1");
   say("a member enforces the policies that a snapshot has brought");
+  await cluster.stop();
+}
+
+/** Version 1.2.0 has schemas, but not `parse`. */
+export async function withoutParse(): Promise<void> {
+  const cluster = await Cluster.start({ programs: ["quord", "quord-45c30fc5"] });
+  const [own, older] = cluster.nodes as [ClusterNode, ClusterNode];
+  await using client = connect({ endpoints: own.endpoint, timeoutMs: 60_000 });
+  const policy = { prefix: "a/", parse: true, schema: { additionalProperties: false } };
+  const { members } = await client.policies.set("files", policy);
+  const partial = members.filter(({ state }) => state === "partial");
+  assert.deepEqual(
+    partial.map(({ member }) => member),
+    [older.name],
+  );
+  assert.match(partial[0]!.detail, /"parse".* may refuse good ones/);
+  const file = { key: Buffer.from("a/b.json"), value: Buffer.from("{}") };
+  await own.client.call(KV.method.put, file);
+  await assert.rejects(older.client.call(KV.method.put, file), /policy files, schema: /);
+  await put(older.client, "free");
+  say("a member that lacks parse is named when the policy is set, and other writes go on");
   await cluster.stop();
 }
 

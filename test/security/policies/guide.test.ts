@@ -11,6 +11,7 @@ const guide = guideCommands("docs/guides/policies.md");
 const { users } = guideCommands("docs/guides/security.md")("Users", ["users", "try"]);
 const { teams } = guide("Three teams", ["teams"]);
 const { policies } = guide("Limits", ["usage", "policies"]);
+const { files } = guide("Settings files", ["files"]);
 
 test("the teams of the guide register services and take locks, but only their own", async (t) => {
   const dir = freshDir();
@@ -37,7 +38,7 @@ test("the teams of the guide register services and take locks, but only their ow
   });
   t.after(() => member.kill());
   await eventually(() => type("quordctl get any"));
-  await type([users, teams, policies.replace("mode: warn\n", "")].join("\n"));
+  await type([users, teams, policies.replace("mode: warn\n", ""), files].join("\n"));
 
   for (const [team, other] of Object.entries({
     shop: "billing",

@@ -3,11 +3,11 @@
  * bugs, and leaves out Kubernetes and the earlier quord.
  *
  *   npm run suite -- policies [--quick] [--only greedy,routes,crowd,snapshot,mixed,kubernetes]
- *   npm run suite -- policies --only leases,watches,connections,churn,log-ins,lists
+ *   npm run suite -- policies --only leases,watches,connections,churn,log-ins,lists,parse
  */
 import { readArguments, runCommand } from "../../lib/cluster/command.ts";
 import { BUGS } from "./bugs.ts";
-import { crowd, mixed, snapshot } from "./clusters.ts";
+import { crowd, mixed, snapshot, withoutParse } from "./clusters.ts";
 import { kubernetes } from "./kubernetes.ts";
 import { routes } from "./routes.ts";
 import { threeTeams } from "./teams.ts";
@@ -27,7 +27,7 @@ const SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
       () => threeTeams(bug, args),
     ]),
   ),
-  ...(!args.isQuick && { kubernetes }),
+  ...(!args.isQuick && { parse: withoutParse, kubernetes }),
 };
 
 await runCommand("policies", async () => {

@@ -80,7 +80,7 @@ export class PolicyError extends QuordError {
   /** The name of the policy. */
   readonly policy: string;
   /** The field of the policy that the write breaks. */
-  readonly rule: "maxBytes" | "maxKeys" | "maxDelete" | "schema";
+  readonly rule: "maxBytes" | "maxKeys" | "maxDelete" | "parse" | "schema";
 
   constructor(message: string, code: number, broken: Pick<PolicyError, "policy" | "rule">) {
     super(message, code);

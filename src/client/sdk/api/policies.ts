@@ -10,6 +10,11 @@ export interface Policy {
   /** The most keys that one request may delete. 0 forbids deletes. */
   readonly maxDelete?: number | undefined;
   /**
+   * Values whose keys end in `.yaml`, `.yml`, `.json`, `.toml` or `.properties` must parse, and the
+   * schema describes their documents.
+   */
+  readonly parse?: boolean | undefined;
+  /**
    * A JSON Schema of draft 4 to 2020-12, for the object that `watchConfig` makes of the prefix. It
    * may hold bigints. An integer that a number would change is returned as `JSON.rawJSON` makes it.
    * On Node.js 20, a bigint is refused, and such an integer is rounded.
@@ -65,7 +70,7 @@ export interface PolicyResult {
   readonly skippedRules: readonly string[];
   /** What may not mean what its author expects, such as an unknown keyword of the schema. */
   readonly warnings: readonly string[];
-  /** The first 100 stored keys that break the schema. `brokenCount` counts all. */
+  /** The first 100 stored keys that break `parse` or the schema. `brokenCount` counts all. */
   readonly broken: readonly { readonly key: string; readonly problem: string }[];
   readonly brokenCount: number;
   /** Why not all stored keys were checked against the schema; undefined if all were. */

@@ -51,6 +51,19 @@ test("a policy is set, listed, printed and deleted", async (t) => {
   assert.equal((await ctl("policy delete shop")).status, 1);
 });
 
+test("parse is listed and printed, names broken files, and holds in dry runs and parts", async (t) => {
+  const ctl = await withCtl(t);
+  await ctl("put shop/old.json [1,]");
+  const file = "prefix: shop/\nparse: true\nmode: enforce\n";
+  assert.match((await ctl("policy set shop -", file)).err, /old.json is not valid JSON: line 1, /);
+  assert.equal((await ctl("policy get shop")).out, file);
+  assert.match((await ctl("policy list")).out, /\nshop .* parse /);
+  const { status, err } = await ctl("import - --prefix shop/ --dry-run", "a.json: '{'");
+  assert.equal(status, 1);
+  assert.match(err, /policy shop, parse: shop\/a.json: not valid JSON/);
+  assert.equal((await ctl("import - --prefix shop/ --in-parts", "a.json: '{}'")).status, 0);
+});
+
 test("set says what the limits stop with the keys of today", async (t) => {
   const ctl = await withCtl(t);
   for (const key of "aab") await ctl(`put shop/${key} ${"x".repeat(400)}`);

@@ -23,10 +23,11 @@ const set = defineSub({
   use: "set <name> <file> [options]",
   short: "Create or replace a policy from a YAML or JSON file",
   long: `
-The file has a prefix, and any of maxBytes, maxKeys, maxDelete, schema, audit
-and mode; - is standard input. The command says what the limits stop now, and
-lists the stored keys that break the schema. It waits up to --command-timeout
-until the policy is in force on all members, and names those on which it is not.`,
+The file has a prefix, and any of maxBytes, maxKeys, maxDelete, parse, schema,
+audit and mode; - is standard input. The command says what the limits stop now,
+and lists the stored keys that do not parse or break the schema. It waits up to
+--command-timeout until the policy is in force on all members, and names those
+on which it is not.`,
   example: `
 printf 'prefix: shop/\\nmaxBytes: 64MiB\\nmaxDelete: 10\\n' > shop-policy.yaml
 quordctl policy set shop shop-policy.yaml --dry-run

@@ -5,6 +5,7 @@ import { writeValueFile } from "../../../wire/key-files/index.ts";
 import {
   amountText,
   formatSize,
+  isSyntaxProblem,
   type HolderRow,
   holderText,
   type Policy,
@@ -62,9 +63,10 @@ export function warningsOf({ trial, members = [] }: Outcome): string[] {
 
 function* trialWarnings({ skippedRules, broken, brokenCount, unchecked }: Trial) {
   for (const rule of skippedRules) yield `a rule of the schema is not enforced: ${rule}`;
-  for (const { key, problem } of broken) yield `${readableKey(key)} breaks the schema: ${problem}`;
+  for (const { key, problem } of broken)
+    yield `${readableKey(key)} ${isSyntaxProblem(problem) ? "is" : "breaks the schema:"} ${problem}`;
   if (brokenCount > broken.length)
-    yield `${brokenCount - broken.length} more keys break the schema`;
+    yield `${brokenCount - broken.length} more keys break the policy`;
   if (unchecked !== undefined) yield `not all stored keys were checked: ${unchecked}`;
 }
 
@@ -95,7 +97,7 @@ export function policiesView(policies: readonly ListedPolicy[], isEnforced: bool
     against(use?.storedBytes, policy?.maxBytes, formatSize),
     against(use?.keys, policy?.maxKeys, String),
     String(policy?.maxDelete ?? "-"),
-    policy?.schema === undefined ? "-" : "yes",
+    schemaCell(policy),
     policy?.audit ?? "-",
     policy?.mode ?? "not valid",
     String(use?.violations ?? "?"),
@@ -108,6 +110,12 @@ export function policiesView(policies: readonly ListedPolicy[], isEnforced: bool
     ...inColumns({ header: [...header, "violations"], rows: policies.map(rowOf) }),
     json: () => ({ enforced: isEnforced, policies: policies.map(jsonOf) }),
   };
+}
+
+/** `parse` has no column of its own, since scripts may count the columns. */
+function schemaCell(policy: Policy | undefined): string {
+  if (policy?.schema === undefined) return policy?.parse ? "parse" : "-";
+  return policy.parse ? "yes+parse" : "yes";
 }
 
 /** Such as `3 of 10`. A question mark stands for a use that was not counted. */

@@ -31,6 +31,7 @@ async function judge(context: HandlerContext, pair: api.PolicyCheckRequest, call
     const asker = { owner: enforced.name, bytes, isWanted: () => call.isOpen };
     const breach = await context.guard.schemas.firstBreach(enforced, [pair], asker);
     if (breach !== undefined && "code" in breach) return call.fail(breach);
+    if (breach === undefined && enforced.policy.schema === undefined) continue;
     const onlyWarns = enforced.policy.mode === "warn";
     verdicts.push({ policy: enforced.name, problem: breach?.problem ?? "", onlyWarns });
   }

@@ -2,6 +2,7 @@ import { bytesToKey, type PageMiss, type Slices } from "../../../common/base/ind
 import type { Span } from "../../../wire/grpc/index.ts";
 import {
   brokenPolicy,
+  checksValues,
   isPolicyKey,
   nameProblem,
   POLICY_LIMITS,
@@ -204,7 +205,7 @@ export class PolicyGuard {
 
   #passesAtOnce({ policy, meter }: EnforcedPolicy, demand: Demand): boolean {
     return (
-      policy.schema === undefined &&
+      !checksValues(policy) &&
       !this.#queues.has(meter) &&
       violationOf(policy, meter.used, demand) === undefined &&
       !mustWait(policy, meter, demand, this.#context.state.members.size)

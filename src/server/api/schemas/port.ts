@@ -1,4 +1,5 @@
 /** What checking values against a JSON Schema needs from outside the ported code. */
+import type { FileFormat } from "../../../wire/policy/index.ts";
 
 export interface SchemaJob {
   /** The schema as JSON. */
@@ -11,6 +12,8 @@ export interface SchemaEntry {
   /** The key without the policy's prefix. */
   readonly name: Uint8Array;
   readonly value: Uint8Array;
+  /** Set if the value is a file that must parse. */
+  readonly format?: FileFormat | undefined;
 }
 
 /** All texts are safe to print, and none repeats a part of a value. */

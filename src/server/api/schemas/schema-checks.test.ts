@@ -96,7 +96,11 @@ test("a policy that only warns counts, and Check gives its verdict", async () =>
 });
 
 test("a broken schema is refused; one that came through etcd is reported and ignored", async () => {
-  const fields = { prefix: "odd/", schema: { type: "integer", unevaluatedItems: false } };
+  const fields = {
+    prefix: "odd/",
+    parse: true,
+    schema: { type: "integer", unevaluatedItems: false },
+  };
   const named = /policy \w+ is not valid: .*"unevaluatedItems" at # is not supported/;
   assert.match(await setPolicy("odd", fields), named);
   await assert.rejects(tryPolicy(fields), named);
@@ -106,6 +110,54 @@ test("a broken schema is refused; one that came through etcd is reported and ign
   );
   await until(() => policy("odd").problems.length === 1);
   assert.equal(await write("odd/", "x"), "");
+  assert.equal(await write("odd/a.json", "{}"), "");
+  assert.match(await write("odd/a.json", "{"), /odd, parse: /);
+});
+
+test("with parse, a file must parse in puts and transactions, and its bytes stay", async () => {
+  assert.equal(await write("files/old.json", "{"), "");
+  const fields = { prefix: "files", parse: true };
+  const { broken } = await tryPolicy(fields);
+  assert.deepEqual(
+    broken.map(({ key }) => bytesToText(key)),
+    ["files/old.json"],
+  );
+  assert.equal(await setPolicy("files", fields), "");
+  const problem = "not valid YAML: line 2, column 1: a tab cannot indent: use spaces";
+  const refusal = `quord: policy files, parse: files/a.yml: ${problem}`;
+  assert.equal(await write("files/a.yml", "a:\n\tb: 1"), refusal);
+  assert.equal(
+    await txn({ failure: [{ requestPut: pair("files/a.yml", "a:\n\tb: 1") }] }),
+    refusal,
+  );
+  assert.match(await write("files.toml", "a"), /parse: files.toml: not valid TOML: line 1/);
+  assert.equal(policy("files").enforced!.violations.enforce.parse, 3);
+  const verdict = { policy: "files", problem, onlyWarns: false };
+  assert.deepEqual((await check("files/a.yml", "a:\n\tb: 1")).verdicts, [verdict]);
+  assert.deepEqual((await check("files/a.yml", "a: 1")).verdicts, []);
+
+  const file = pair("files/a.yml", "\uFEFFa:   1 # one\r\n---\r\n");
+  assert.equal(await put(file), "");
+  const { kvs } = await ask(
+    "/etcdserverpb.KV/Range",
+    api.RangeRequest,
+    { key: file.key },
+    api.RangeResponse,
+  );
+  assert.equal(bytesToText(kvs[0]!.value), bytesToText(file.value));
+  assert.equal(await put({ key: bytes("files/a.png"), value: Uint8Array.of(0xff) }), "");
+});
+
+test("only with parse does a schema describe files, and other keys stay its properties", async () => {
+  await setPolicy("app", { prefix: "app/", schema });
+  assert.equal(await write("app/a.yaml", "workers: ["), "");
+  const fields = { prefix: "app/", parse: true, schema };
+  assert.deepEqual((await tryPolicy(fields)).skippedRules, []);
+  await setPolicy("app", fields);
+  assert.match(await write("app/a.yaml", "workers: ["), /app, parse: app\/a.yaml: not valid/);
+  assert.match(await write("app/a.yaml", "workers: x"), /app, schema: app\/a.yaml: line 1, col/);
+  assert.equal(await write("app/a.yaml", "workers: 1"), "");
+  assert.match(await write("app/workers", "x"), /app, schema: app\/workers: must be integer/);
 });
 
 test("a costly value is refused, while the writes of other connections go on", async () => {

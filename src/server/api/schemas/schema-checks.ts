@@ -1,7 +1,16 @@
-import { copyBytes, readableKey, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import {
+  bytesToKey,
+  copyBytes,
+  readableKey,
+  SliceBudget,
+  type Slices,
+} from "../../../common/base/index.ts";
 import {
   brokenPolicy,
+  type FileFormat,
+  fileFormatOf,
   isPolicyKey,
+  isSyntaxProblem,
   type Policy,
   policyKey,
   policyNameOf,
@@ -21,6 +30,7 @@ const KEY_BYTES_SHOWN = 256;
 /** Nanoseconds for sorting a put to one of its policies. */
 const POLICY_COST = 500;
 const SLASH = 0x2f;
+const ENDING_BYTES_MAX = ".properties".length;
 
 export interface Pair {
   readonly key: Uint8Array;
@@ -94,22 +104,26 @@ export class SchemaChecks {
     return steps;
   }
 
-  /** The policies with a usable schema that describes the key. */
+  /** The policies that parse the key's value, or have a usable schema that describes it. */
   describing(key: Uint8Array): EnforcedPolicy[] {
-    return this.#context.policies.covering(key).filter((one) => {
-      const { policy } = one;
-      return policy.schema !== undefined && !this.#broken.has(policy) && describes(one, key);
-    });
+    return this.#context.policies
+      .covering(key)
+      .filter((one) =>
+        this.#broken.has(one.policy) ? formatOf(one, key) !== undefined : describes(one, key),
+      );
   }
 
   /** Compiles a policy's schema, and checks one batch of pairs that it describes. */
-  run({ policy, prefix }: Scope, pairs: readonly Pair[], asker: Asker): Promise<Outcome> {
-    if (!this.#json.has(policy)) this.#json.set(policy, JSON.stringify(policy.schema));
-    const entries = pairs.map(({ key, value }) => ({ name: key.subarray(prefix.length), value }));
+  run(scope: Scope, pairs: readonly Pair[], asker: Asker): Promise<Outcome> {
+    const { policy, prefix } = scope;
+    if (!this.#json.has(policy)) this.#json.set(policy, JSON.stringify(policy.schema ?? true));
+    const entries = pairs.map(({ key, value }) => {
+      return { name: key.subarray(prefix.length), value, format: formatOf(scope, key) };
+    });
     return this.#queue.run({ ...asker, schema: this.#json.get(policy)!, entries });
   }
 
-  /** The first pair that breaks a stored schema; undefined if all fit, or the schema is broken. */
+  /** The first pair that breaks a stored policy. If its schema is broken, files must still parse. */
   async firstBreach(
     enforced: EnforcedPolicy,
     pairs: readonly Pair[],
@@ -119,7 +133,11 @@ export class SchemaChecks {
       const batch = batchOf(pairs, from);
       const outcome = await this.run(enforced, batch, asker);
       if (outcome.kind === "failed") return outcome.failure;
-      if (outcome.kind === "broken") return this.#markBroken(enforced, outcome.problems);
+      if (outcome.kind === "broken") {
+        this.#markBroken(enforced, outcome.problems);
+        const files = pairs.filter(({ key }) => formatOf(enforced, key) !== undefined);
+        return await this.firstBreach(enforced, files, asker);
+      }
       if (outcome.kind === "stopped")
         return { key: batch[outcome.at]!.key, problem: outcome.problem };
       const at = outcome.problems.findIndex((problem) => problem !== "");
@@ -140,8 +158,10 @@ export class SchemaChecks {
     const rest = breach.key.length > KEY_BYTES_SHOWN ? "..." : "";
     const key = readableKey(breach.key.subarray(0, KEY_BYTES_SHOWN)) + rest;
     const detail = `${key}: ${breach.problem}`;
-    this.#context.guard.note(enforced, { rule: "schema", detail }, call);
-    return refusal(enforced.name, "schema", detail);
+    const isOfSchema = enforced.policy.schema !== undefined && !isSyntaxProblem(breach.problem);
+    const rule = isOfSchema ? "schema" : "parse";
+    this.#context.guard.note(enforced, { rule, detail }, call);
+    return refusal(enforced.name, rule, detail);
   }
 
   async #refusalOf(name: string, policy: Policy, asker: Asker): Promise<Failure | undefined> {
@@ -160,20 +180,30 @@ export class SchemaChecks {
     if (outcome.kind === "broken") this.#markBroken(enforced, outcome.problems);
   }
 
-  #markBroken(enforced: EnforcedPolicy, problems: readonly string[]): undefined {
+  #markBroken(enforced: EnforcedPolicy, problems: readonly string[]): void {
     if (this.#broken.has(enforced.policy)) return;
     this.#broken.add(enforced.policy);
+    this.#json.set(enforced.policy, "true");
     const stored = this.#context.policies.get(policyKey(enforced.name));
     if (stored?.enforced === enforced) stored.problems.push(...problems);
   }
 }
 
+/** The format in which a key with the prefix must parse; undefined if it need not. */
+function formatOf({ policy }: Scope, key: Uint8Array): FileFormat | undefined {
+  if (!policy.parse || isPolicyKey(key)) return undefined;
+  return fileFormatOf(bytesToKey(key.subarray(-ENDING_BYTES_MAX)));
+}
+
 /**
- * Whether a key with the prefix is a part of the object that `watchConfig` makes. A prefix that
- * ends in a letter or digit is a whole name: `shop` has `shop/a`, but not `shopping/a`.
+ * Whether a key with the prefix is a file to parse, or a part of the object that `watchConfig`
+ * makes and a schema describes. For such a part, a prefix that ends in a letter or digit is a whole
+ * name: `shop` has `shop/a`, but not `shopping/a`.
  */
-export function describes({ policy, prefix }: Scope, key: Uint8Array): boolean {
-  if (isPolicyKey(key)) return false;
+export function describes(scope: Scope, key: Uint8Array): boolean {
+  const { policy, prefix } = scope;
+  if (formatOf(scope, key) !== undefined) return true;
+  if (policy.schema === undefined || isPolicyKey(key)) return false;
   const isWholeName = key.length === prefix.length || key[prefix.length] === SLASH;
   return isWholeName || !/[\p{L}\p{N}]$/u.test(policy.prefix);
 }

@@ -5,7 +5,7 @@ import {
   type Slices,
   textToBytes,
 } from "../../../common/base/index.ts";
-import { brokenPolicy, type Policy } from "../../../wire/policy/index.ts";
+import { brokenPolicy, checksValues, type Policy } from "../../../wire/policy/index.ts";
 import { type api, type Failure, prefixRange } from "../../../wire/proto/index.ts";
 import { decodeKeyValue } from "../../../storage/mvcc/index.ts";
 import type { HandlerContext } from "../context.ts";
@@ -20,7 +20,7 @@ const LISTED = { keys: 100, bytes: 256 * 1024 } as const;
 
 export type Findings = Omit<api.PolicyTryResponse, "header" | "stops">;
 
-/** Checks the stored keys against the schema of a policy that is not written yet. */
+/** Checks the stored keys against `parse` and the schema of a policy that is not written yet. */
 export class Trial {
   readonly #context: HandlerContext;
   readonly #call: UnaryCall;
@@ -50,7 +50,7 @@ export class Trial {
   async run(name: string): Promise<Findings | Failure> {
     const { member, guard } = this.#context;
     const findings = this.#findings;
-    if (this.#scope.policy.schema === undefined) return findings;
+    if (!checksValues(this.#scope.policy)) return findings;
     const asker = { owner: OWNERS.tried, bytes: BATCH.bytes, isWanted: () => this.#call.isOpen };
     // The first job has no pairs, and only compiles the schema.
     let pairs: Pair[] = [];
@@ -62,7 +62,9 @@ export class Trial {
         this.#add(pairs[outcome.at]!, outcome.problem);
         return { ...findings, unchecked: "the check ended at a value that takes too long" };
       }
-      findings.skippedRules.push(...outcome.skipped);
+      // A file is checked whole, so the rules about several properties do hold for it.
+      const isSkipped = (rule: string) => !this.#scope.policy.parse || rule.startsWith("format ");
+      findings.skippedRules.push(...outcome.skipped.filter(isSkipped));
       findings.warnings.push(...(outcome.warnings ?? []));
       outcome.problems.forEach((problem, at) => this.#add(pairs[at]!, problem));
       pairs = pairs.slice(outcome.problems.length);

@@ -88,6 +88,7 @@ const BY_RULE: Readonly<Record<Rule, number>> = {
   maxBytes: 507,
   maxKeys: 507,
   maxDelete: 409,
+  parse: 400,
   schema: 400,
 };
 
