@@ -24,6 +24,7 @@ export interface PolicyRules {
   readonly maxBytes?: number;
   readonly maxKeys?: number;
   readonly maxDelete?: number;
+  readonly parse?: boolean;
   readonly hasSchema: boolean;
   readonly audit?: "writes" | "all";
   readonly mode: "enforce" | "warn";
@@ -37,7 +38,7 @@ export interface PolicyTrial {
   readonly skippedRules: readonly string[];
   /** What may not mean what its author expects, such as an unknown keyword of the schema. */
   readonly warnings: readonly string[];
-  /** The first 100 stored keys that break the schema. `brokenCount` counts all. */
+  /** The first 100 stored keys that break `parse` or the schema. `brokenCount` counts all. */
   readonly broken: readonly (KeyInfo & { readonly problem: string })[];
   readonly brokenCount: number;
   readonly unchecked: string | undefined;
@@ -45,7 +46,10 @@ export interface PolicyTrial {
 
 /** `POST /api/policies/check?key=`, with a value as the body. It writes nothing. */
 export interface Verdicts {
-  /** One for each schema that covers the key, and none at etcd. `problem` is empty if it fits. */
+  /**
+   * One for each policy whose schema covers the key, or whose `parse` the value breaks, and none at
+   * etcd. `problem` is empty if it fits.
+   */
   readonly verdicts: readonly { policy: string; problem: string; onlyWarns: boolean }[];
 }
 

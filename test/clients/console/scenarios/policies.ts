@@ -4,6 +4,50 @@ import type { Scenarios } from "../scenario.ts";
 const POLICY = `{ prefix: team/, maxBytes: 1KiB, maxKeys: 2, maxDelete: 1, schema: { properties: { workers: { type: integer } } } }`;
 
 export const scenarios: Scenarios = {
+  "a syntax error is shown with its place, and only a policy keeps it out": async (scenario) => {
+    const { page, client, goto, kind } = scenario;
+    const dialog = page.getByRole("dialog");
+    const press = (name: string) => page.getByRole("button", { name, exact: true }).last().click();
+    const review = async (key: string, text: string, mistake: string) => {
+      await client.put(key, "");
+      await goto(`/keys?prefix=files/&key=${key}`);
+      await press("Edit");
+      await page.getByRole("textbox", { name: "Value" }).click();
+      await page.keyboard.insertText(text);
+      await page.getByText(`This is not valid ${mistake}`).waitFor();
+      await press("Review changes");
+      await dialog.getByText(`This is not valid ${mistake}`).waitFor();
+    };
+    for (const [key, text, mistake] of [
+      ["files/a.yaml", "a: 1\nb: @c", "YAML: line 2, column 4"],
+      ["files/a.json", "[1,]", "JSON: line 1, column 3"],
+      ["files/a.toml", "a = b", "TOML: line 1, column 5"],
+      ["files/a.properties", "a=C:\\users", "properties: line 1, column 5"],
+    ] as const) {
+      await review(key, text, mistake);
+      await press("Save");
+      await dialog.waitFor({ state: "detached" });
+      assert.equal((await client.get(key))?.text, text);
+      await client.delete(key);
+    }
+    if (kind === "etcd") return;
+
+    await client.policies.set("files", { prefix: "files/", parse: true });
+    await review("files/b.yaml", "a: @b", "YAML: line 1, column 4");
+    await dialog.getByText("would be refused: quord: policy files, parse").waitFor();
+    await scenario.screenshot("value-syntax");
+    await press("Back");
+    await page.getByRole("textbox", { name: "Value" }).press("Control+a");
+    await page.keyboard.insertText("a: b");
+    await press("Review changes");
+    await press("Save");
+    await dialog.waitFor({ state: "detached" });
+    await goto("/policies");
+    await page.getByRole("row", { name: /files.* parse/ }).waitFor();
+    await client.policies.delete("files");
+    await client.delete("files/b.yaml");
+  },
+
   "a policy is tried, shows its use, judges a value, and is deleted": async (scenario) => {
     const { page, client, goto, kind } = scenario;
     await goto("/policies");

@@ -17,7 +17,7 @@ import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
 import { useAction, useLoad } from "../../shell/api.ts";
 import { KubernetesWarning } from "../value/editing.tsx";
-import { languageOf, syntaxProblem } from "../value/syntax.ts";
+import { languageOf, syntaxMistake } from "../value/syntax.ts";
 import {
   countConflicts,
   type Edits,
@@ -186,9 +186,10 @@ function Change({ edit, onChange }: { edit: KeyEdit; onChange: (edit: KeyEdit) =
   );
 }
 
-/** The language whose syntax the new value breaks. A parser's message could quote a secret. */
+/** The format whose syntax the new value breaks, and where. */
 async function brokenLanguage({ key, base, value }: KeyEdit): Promise<string | undefined> {
   if (value === undefined) return undefined;
   const language = languageOf(bytesToAnyText(key), bytesToAnyText(base.value ?? value));
-  return (await syntaxProblem(bytesToAnyText(value), language)) && language.toUpperCase();
+  const mistake = await syntaxMistake(key, value, language);
+  return mistake && `${mistake.format}: ${mistake.cause.split(":")[0]}`;
 }

@@ -18,12 +18,13 @@ import { Editor } from "../value/editor.tsx";
 import { deleteKey, readKey, type Stored, writeKey } from "../value/stored.ts";
 import { toastWithUndo } from "../value/undo.ts";
 import "../value/value.css";
-import { jsonAsYaml } from "../value/yaml.ts";
+import { jsonAsYaml } from "../value/parsers.ts";
 
 const TEMPLATE = `prefix: shop/
 maxBytes: 64MiB # all stored revisions, not only the current values
 # maxKeys: 10000
 # maxDelete: 10 # keys in one request
+# parse: true # .yaml, .yml, .json, .toml and .properties must parse
 # schema: { type: object, properties: { workers: { type: integer } } }
 # audit: writes # or all
 # mode: warn # count and log, but refuse nothing
@@ -149,11 +150,11 @@ function Trial({
       {brokenCount > 0 && (
         <>
           <Notice tone="warning">
-            {counted(brokenCount, "stored key breaks", "stored keys break")} the schema. Stored
+            {counted(brokenCount, "stored key breaks", "stored keys break")} the policy. Stored
             values stay, and can be deleted, but each new one must fit.
           </Notice>
           <Table
-            label="Keys that break the schema"
+            label="Keys that break the policy"
             columns={BROKEN_COLUMNS}
             rows={broken}
             rowKey={(row) => keyOf(row).join()}

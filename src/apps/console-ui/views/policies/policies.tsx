@@ -175,6 +175,7 @@ const COLUMNS: readonly Column<PolicyInfo>[] = [
     isOptional: true,
     cell: ({ rules }) => (
       <span class="row">
+        {rules?.parse && <Badge>parse</Badge>}
         {rules?.hasSchema && <Badge>schema</Badge>}
         {rules?.maxDelete !== undefined && <Badge>maxDelete {formatNumber(rules.maxDelete)}</Badge>}
         {rules?.audit && <Badge>audit {rules.audit}</Badge>}

@@ -3,17 +3,16 @@ import { anyTextToBytes } from "../../../../common/base/index.ts";
 import { Button } from "../../parts/button.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Field } from "../../parts/field.tsx";
-import { Notice, ProblemNotice } from "../../parts/states.tsx";
-import { Text } from "../../parts/text.tsx";
-import { useAction, useLoad } from "../../shell/api.ts";
+import { ProblemNotice } from "../../parts/states.tsx";
+import { useAction } from "../../shell/api.ts";
 import { useLeaveGuard } from "../../shell/router.ts";
 import { Editor } from "./editor.tsx";
 import { KeyField, useTypedKey } from "./key-field.tsx";
 import { showKey, writeKey } from "./stored.ts";
-import { languageOf, syntaxProblem } from "./syntax.ts";
+import { languageOf } from "./syntax.ts";
 import { ttlSecondsOf } from "./ttl.ts";
 import { toastWithUndo } from "./undo.ts";
-import { SchemaVerdict, WriteVerdict } from "./verdict.tsx";
+import { SchemaVerdict, SyntaxVerdict, WriteVerdict } from "./verdict.tsx";
 
 /** The dialog that creates a key. It never replaces a key that exists. */
 export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose: () => void }) {
@@ -26,10 +25,6 @@ export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
   const isTtlWrong = ttl.trim() !== "" && ttlSecondsOf(ttl) === undefined;
   const language = languageOf(name, "");
   const isReady = target.isReady && !isTtlWrong;
-  const { data: mistake } = useLoad(
-    async () => text && syntaxProblem(text, language),
-    [text, language],
-  );
   const value = useMemo(() => anyTextToBytes(text), [text]);
   const create = useAction(async () => {
     if (!isReady) return;
@@ -68,11 +63,7 @@ export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
           <Editor text={text} language={language} onChange={setText} onSave={create.run} />
         </div>
       </div>
-      {mistake && (
-        <Notice>
-          This is not valid {language.toUpperCase()} yet: <Text value={mistake} />
-        </Notice>
-      )}
+      {text !== "" && <SyntaxVerdict keyBytes={key} value={value} language={language} />}
       {target.isReady && text !== "" && (
         <>
           {!create.problem && <WriteVerdict keyBytes={key} value={value} isTyped />}

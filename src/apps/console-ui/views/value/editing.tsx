@@ -15,7 +15,7 @@ import { hasMergeMarks } from "./merge.ts";
 import { ConflictDialog, ReviewDialog } from "./save-dialogs.tsx";
 import { isOpaque, type Stored } from "./stored.ts";
 import { languageOf } from "./syntax.ts";
-import { SchemaVerdict } from "./verdict.tsx";
+import { SchemaVerdict, SyntaxVerdict } from "./verdict.tsx";
 
 export interface Edit {
   /** The stored value that the user has seen, and may therefore overwrite. */
@@ -80,6 +80,9 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
           onSave={review}
         />
       </div>
+      {hasChanges && typed && step.kind === "edit" && (
+        <SyntaxVerdict keyBytes={keyBytes} value={typed} language={language} isTyped />
+      )}
       {hasChanges && typed && <SchemaVerdict keyBytes={keyBytes} value={typed} />}
       <Actions {...{ problem, hasChanges, onDone }} onReview={review} />
       {step.kind === "review" && (

@@ -7,13 +7,13 @@ import { Diff } from "../../parts/diff.tsx";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { toast } from "../../parts/toast.tsx";
-import { useAction, useLoad } from "../../shell/api.ts";
+import { useAction } from "../../shell/api.ts";
 import { Author } from "./about.tsx";
 import { hasMergeMarks, merge } from "./merge.ts";
 import { isOpaque, readKey, type Stored, writeKey } from "./stored.ts";
-import { type Language, syntaxProblem } from "./syntax.ts";
+import type { Language } from "./syntax.ts";
 import { toastWithUndo } from "./undo.ts";
-import { SchemaVerdict, WriteVerdict } from "./verdict.tsx";
+import { SchemaVerdict, SyntaxVerdict, WriteVerdict } from "./verdict.tsx";
 
 /** A save is retried if the key was only put again with the same value, as by a heartbeat. */
 const ATTEMPTS_MAX = 3;
@@ -33,7 +33,6 @@ interface ReviewProps extends Sides {
 
 export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: ReviewProps) {
   const text = useMemo(() => bytesToAnyText(mine), [mine]);
-  const { data: mistake } = useLoad(() => syntaxProblem(text, language), [text]);
   const save = useAction(async () => {
     let seen = base;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -84,11 +83,7 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
       {hasMergeMarks(text) && (
         <Notice tone="warning">The value still has the marks of a merge.</Notice>
       )}
-      {mistake && (
-        <Notice tone="warning">
-          This is not valid {language.toUpperCase()}: <Text value={mistake} />
-        </Notice>
-      )}
+      <SyntaxVerdict keyBytes={key} value={mine} language={language} />
       <Diff
         name={key}
         title={base.pair ? `Changes to revision ${base.revision}` : "A new key, without a lease"}

@@ -1,5 +1,6 @@
 /** Detects the language of a value, and colors it for the viewer. The editor uses real parsers. */
-import { isJson } from "../../../../common/base/index.ts";
+import { bytesToAnyText, isJson } from "../../../../common/base/index.ts";
+import { type FileFormat, fileFormatOf } from "../../../../wire/policy/index.ts";
 
 export type Language = "json" | "yaml" | "text";
 
@@ -68,16 +69,17 @@ function kindInYaml(text: string, { before, after }: Around): Token["kind"] {
 export const YAML_CHARACTERS_MAX = 200_000;
 
 /**
- * The syntax error in a JSON or YAML text; undefined if it has none. YAML longer than
- * `YAML_CHARACTERS_MAX` is not checked.
+ * The format of a value and its first syntax error, as a policy with `parse` would report it.
+ * Undefined if it has none, or is no file. A key without the ending of a file goes by `language`.
+ * Only JSON is checked above `YAML_CHARACTERS_MAX` bytes.
  */
-export async function syntaxProblem(text: string, language: Language): Promise<string | undefined> {
-  if (language === "yaml" && text.length <= YAML_CHARACTERS_MAX)
-    return (await import("./yaml.ts")).yamlProblem(text);
-  try {
-    if (language === "json") JSON.parse(text.replace(/^\uFEFF/, ""));
-    return undefined;
-  } catch (error) {
-    return (error as SyntaxError).message;
-  }
+export async function syntaxMistake(
+  key: Uint8Array,
+  value: Uint8Array,
+  language: Language,
+): Promise<{ readonly format: FileFormat; readonly cause: string } | undefined> {
+  const format = fileFormatOf(bytesToAnyText(key)) ?? fileFormatOf(`.${language}`);
+  if (!format || (format !== "JSON" && value.length > YAML_CHARACTERS_MAX)) return undefined;
+  const cause = (await import("./parsers.ts")).syntaxErrorOf(value, format);
+  return cause === undefined ? undefined : { format, cause };
 }

@@ -5,6 +5,7 @@ import { Text } from "../../parts/text.tsx";
 import { send, useLoad } from "../../shell/api.ts";
 import { useSession } from "../../shell/session.ts";
 import { editJson, MISSING } from "../folder/edits.ts";
+import { type Language, syntaxMistake } from "./syntax.ts";
 
 interface WriteProps {
   readonly keyBytes: Uint8Array;
@@ -18,6 +19,28 @@ export function WriteVerdict({ keyBytes: key, value, isTyped }: WriteProps) {
   const request = () => ({ body: { edits: [editJson({ key, base: MISSING, value })] } });
   return (
     <PreviewedRefusal of="edits" request={request} inputs={[key.join(), value]} isTyped={isTyped} />
+  );
+}
+
+interface SyntaxProps extends WriteProps {
+  readonly value: Uint8Array;
+  readonly language: Language;
+}
+
+/** Says where a value does not parse. That needs no policy, and prevents no save. */
+export function SyntaxVerdict({ keyBytes: key, value, language, isTyped }: SyntaxProps) {
+  const { data: mistake } = useLoad(
+    async (signal) => {
+      if (isTyped) await pause();
+      signal.throwIfAborted();
+      return await syntaxMistake(key, value, language);
+    },
+    [key.join(), value, language],
+  );
+  return mistake === undefined ? null : (
+    <Notice tone="warning">
+      This is not valid {mistake.format}: <Text value={mistake.cause} />
+    </Notice>
   );
 }
 

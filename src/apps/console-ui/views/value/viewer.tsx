@@ -158,7 +158,7 @@ function Dump({ value }: { value: Uint8Array }) {
 }
 
 function JsonAsYaml({ json }: { json: string }) {
-  const load = useLoad(async () => (await import("./yaml.ts")).jsonAsYaml(json), [json]);
+  const load = useLoad(async () => (await import("./parsers.ts")).jsonAsYaml(json), [json]);
   return <Loaded load={load}>{(text) => <Lines text={text} language="yaml" />}</Loaded>;
 }
 
