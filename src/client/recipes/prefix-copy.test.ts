@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { startFixture } from "../../../test/lib/clients/fixture.ts";
+import { until } from "../../../test/lib/until.ts";
+import { sleep } from "../../common/timers/index.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { CODE } from "../../wire/proto/index.ts";
 import { StatusError } from "../core/index.ts";
 import { fakeClient } from "../core/testkit.ts";
@@ -19,4 +23,30 @@ test("a refusal that repeats is one change", async (t) => {
   await thirdRead.promise;
   assert.match(copy.failureOf({ prefix: "a/" })!.message, /permission denied/);
   assert.equal(changes, 1);
+});
+
+test("many keys are read a few times at a start, and not once for each of them", async (t) => {
+  useVirtualTime(t);
+  const { rpc } = (await startFixture(t)).fixture;
+  const keys = Array.from({ length: 30 }, (_, i) => ({ prefix: `k${i}`, isExact: true }));
+  const calls = t.mock.method(rpc, "call").mock;
+  const copy = new PrefixCopy(rpc, keys, t.signal, () => {});
+  await until(() => !copy.isStale(keys[0]!));
+  await sleep(3000);
+  assert.ok(calls.callCount() <= 5 * keys.length, `${calls.callCount()} calls`);
+});
+
+test("a prefix that is no longer permitted leaves the others' revisions valid", async (t) => {
+  useVirtualTime(t);
+  const users = { root: "pw", app: { password: "pw", read: ["a/", "b/"] } };
+  const { fixture } = await startFixture(t, { users });
+  const [root, all] = [fixture.as("root"), [{ prefix: "a/" }, { prefix: "b/" }]];
+  const copy = new PrefixCopy(fixture.as("app").rpc, all, t.signal, () => {});
+  await until(() => !copy.isStale(all[0]!));
+  await sleep(500);
+  assert.equal((await root.ctl("role revoke-permission app b/ --prefix")).status, 0);
+  await root.client.put("a/x", "1");
+  await until(() => copy.failureOf(all[1]!));
+  await sleep(1000);
+  assert.deepEqual([copy.under(all[0]!).length, copy.sameHistory.aborted], [1, false]);
 });

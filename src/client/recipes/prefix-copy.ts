@@ -50,6 +50,9 @@ export class PrefixCopy {
   #failures = new Map<Selection, Error>();
   #pairs = new Map<string, CopiedPair>();
   #listedRevision = 0;
+  /** How many reads have begun, and which of them has given the pairs. */
+  #listsBegun = 0;
+  #listedBy = 0;
   #streams = new AbortController();
   /**
    * Runs reads and updates one at a time, so that an older read cannot replace a newer one. Each
@@ -107,11 +110,17 @@ export class PrefixCopy {
     return new RangeFollower(this.#client, rangeOfSelection(own), {
       signal: this.#signal,
       limits: () => this.#limits(),
-      list: () => this.#queue.run(() => this.#list(own)),
+      list: () => {
+        // After a new connection, all followers ask at once. One later read serves them all.
+        const begun = this.#listsBegun;
+        const isListed = (): boolean => this.#listedBy > begun && !this.#failures.has(own);
+        return this.#queue.run(async () => (isListed() ? this.#listedRevision : this.#list(own)));
+      },
       apply: (events) => this.#queue.run(() => this.#apply(own, events)),
       onStale: () => {
         this.#stale.add(own);
-        this.#streams.abort();
+        // The pairs do not rely on the stream of a selection that is refused.
+        if (!this.#failures.has(own)) this.#streams.abort();
       },
       onError: (error) => {
         if (this.#failures.get(own)?.message === error.message) return;
@@ -129,6 +138,7 @@ export class PrefixCopy {
   async #list(own: Selection): Promise<number> {
     const pairs = new Map<string, CopiedPair>();
     const refusals = new Map<Selection, Error>();
+    const number = ++this.#listsBegun;
     let revision = 0;
     for (const one of this.#outer) {
       const pages = pagesOf(rangeOfSelection(one), { pageSize: PAGE_SIZE }, async (rest) => {
@@ -147,6 +157,7 @@ export class PrefixCopy {
       }
     }
     [this.#pairs, this.#listedRevision, this.#failures] = [pairs, revision, refusals];
+    this.#listedBy = number;
     this.#stale.clear();
     if (this.#streams.signal.aborted) this.#streams = new AbortController();
     this.#onChange();
