@@ -46,11 +46,15 @@ export class Batch {
 
   /**
    * Runs `reload` if a marker file says that one is pending. Resolves with whether it ran, and
-   * rejects with `TargetError`.
+   * rejects with `TargetError`. A group whose markers cannot be read goes to `onUnknown`.
    */
-  async reload(): Promise<boolean> {
+  async reload(onUnknown?: (group: Group, error: TargetError) => void): Promise<boolean> {
     const files: Located[] = [];
-    for (const group of this.groups) files.push(...(await group.awaitingReload()));
+    for (const group of this.groups) {
+      const awaiting = await group.awaitingReload();
+      if (awaiting instanceof TargetError) onUnknown?.(group, awaiting);
+      else files.push(...awaiting);
+    }
     if (files.length === 0) return false;
     await this.groupOf(files[0]!.loaded).reload(files);
     return true;

@@ -125,15 +125,18 @@ export class Group {
     });
   }
 
-  /** The files whose marker says that a `reload` is pending. Rejects if none may run now. */
-  async awaitingReload(): Promise<file.Located[]> {
+  /**
+   * The files whose marker says that a `reload` is pending, or why that is unknown. Rejects if no
+   * `reload` may run now.
+   */
+  async awaitingReload(): Promise<file.Located[] | TargetError> {
     if (this.members[0]!.options.reload === undefined) return [];
     try {
       return await this.#serially(async () => this.#marked(await this.#recover(), "reload"));
     } catch (error) {
       if (this.#isHalfReplaced || this.#signal?.aborted) throw error;
       // An unreadable folder fails this group's writes, and must not hold back other groups.
-      return [];
+      return error as TargetError;
     }
   }
 

@@ -1,6 +1,6 @@
 import type { Reporter } from "../../client/rollouts/index.ts";
 import type { Outcome, Readings } from "./batch.ts";
-import type { Group } from "./group.ts";
+import type { Group, TargetError } from "./group.ts";
 import type { ReadKeys, Sources } from "./inputs.ts";
 import { type LoadedTemplate, prefixesOf } from "./options.ts";
 
@@ -23,18 +23,23 @@ export class Reports {
     for (const loaded of this.#all.keys()) this.#send(loaded, {});
   }
 
-  /** An outage changes nothing, or each would cost every machine two writes. */
   noteWrite(group: Group, outcome: Outcome, readings: Readings): void {
+    if (outcome.kind === "failed") this.noteFailure(group, outcome.error);
+    if (outcome.kind !== "done") return;
     for (const loaded of group.members) {
       const [progress, reading] = [this.#all.get(loaded), readings.get(loaded)!];
-      if (progress === undefined || outcome.kind === "waiting") continue;
-      if (outcome.kind === "failed") {
-        const { reason, target } = outcome.error;
-        const where = target === loaded.options.target ? "" : `${target} of its group: `;
-        if (reason !== undefined) progress.failure = where + reason;
-      } else if (reading.kind === "ready") {
-        [progress.written, progress.failure] = [reading.keys, undefined];
-      } else progress.failure = reading.cause;
+      if (progress === undefined) continue;
+      if (reading.kind === "ready") progress.written = reading.keys;
+      progress.failure = reading.kind === "ready" ? undefined : reading.cause;
+    }
+  }
+
+  /** An outage changes nothing, or each would cost every machine two writes. */
+  noteFailure(group: Group, { reason, target }: TargetError): void {
+    for (const loaded of group.members) {
+      const progress = this.#all.get(loaded);
+      const where = target === loaded.options.target ? "" : `${target} of its group: `;
+      if (progress !== undefined && reason !== undefined) progress.failure = where + reason;
     }
   }
 

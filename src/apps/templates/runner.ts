@@ -226,7 +226,12 @@ class Runner {
 
   async #reload(): Promise<void> {
     try {
-      const hasRun = await this.#batch.reload();
+      const hasRun = await this.#batch.reload((group, error) => {
+        // The write that ends this failure schedules the reload again.
+        this.#noteOutcome(group, { kind: "failed", error });
+        this.#reports.noteFailure(group, error);
+        this.#writing.failed();
+      });
       this.#reloading.succeeded();
       this.#reloadFailure = undefined;
       if (!hasRun) return;

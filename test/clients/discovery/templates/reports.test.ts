@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { AgentProcess } from "../../../lib/agent.ts";
@@ -10,7 +10,7 @@ import { ctlProgram } from "../../../lib/binaries.ts";
 import { Fixture as Callers, oneMember, PATIENT } from "../../../lib/clients/fixture.ts";
 import { endWithUs } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
-import { Fixture } from "./fixture.ts";
+import { Fixture, RELOAD } from "./fixture.ts";
 
 const member = await oneMember();
 const cluster = { endpoints: [member.endpoint], "lease-ttl": "10m" };
@@ -104,6 +104,24 @@ describe("copies and reports", { concurrency: true }, () => {
     await lists(/failed .*\(the template cannot be rendered\)\n$/);
     await agent.reload({ cluster, machine: "web2", templates: [] });
     await lists(/^$/);
+  });
+
+  test("a reload whose marker cannot be read has not succeeded, and runs later", async (t) => {
+    const fixture = new Fixture(t, member);
+    const { lists, arrives } = callersOf(t, fixture.prefix);
+    const marker = join(fixture.dir, ".out.quord-reload");
+    fixture.write("broken", "");
+    await fixture.keys.put("a", "1");
+    fixture.start({ reload: RELOAD, report: true });
+    await lists(/reload: exit status 1/);
+    symlinkSync(marker, `${marker}-loop`);
+    renameSync(`${marker}-loop`, marker);
+    await lists(/failed .*symbolic links/);
+    rmSync(join(fixture.dir, "broken"));
+    fixture.write("marker", "");
+    renameSync(join(fixture.dir, "marker"), marker);
+    await arrives();
+    assert.equal(fixture.read("reloads"), "1\n");
   });
 
   test("a file that cannot be copied or reported is refused with the cause", async () => {
