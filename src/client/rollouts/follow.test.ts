@@ -2,9 +2,12 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { until } from "../../../test/lib/until.ts";
+import { textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import type { TestOptions } from "../../server/embedded/index.ts";
+import { kv, lease } from "../core/index.ts";
+import { keepAlive } from "../recipes/index.ts";
 import { followRollout, Reporter, stateOf } from "./index.ts";
 
 const SHOP = { prefix: "shop/" };
@@ -91,6 +94,31 @@ test("a report that a restore brings back does not count while its machine is si
   await reporter.close({ withdraw: false });
   await server.restore(snapshot, { bumpRevision: 0, newClusterId: false });
   assert.match(await listed(), /^m1 behind has not renewed its lease/);
+});
+
+test("a machine that has reported and then falls silent stops counting", async (t) => {
+  const { server, machine, follow, report } = await start(t);
+  const [early, late] = [machine("early"), machine("late")];
+  const following = follow("shop", { min: 2, waitMs: 5000 });
+  await sleep(500);
+  await early.catchUp();
+  await until(report);
+  await early.reporter.close({ withdraw: false });
+  await server.clock.advance(31_000);
+  await late.catchUp();
+  const { isComplete, rows } = await following;
+  assert.deepEqual([isComplete, ...rows.map(({ state }) => state)], [false, "behind", "current"]);
+});
+
+test("another program can report, also on a lease with a negative id", async (t) => {
+  const { fixture, listed, client } = await start(t);
+  const { modRevision } = (await client.get("shop/a"))!;
+  const Keys = [{ Key: "shop/a", Revision: modRevision, Count: 1 }];
+  const value = textToBytes(JSON.stringify({ Version: 1, Files: [{ Name: "f", Keys }] }));
+  const { ID } = await fixture.rpc.call(lease.grant, { ID: -5n, TTL: 9 });
+  await fixture.rpc.call(kv.put, { key: textToBytes("rollout-reports/own/1"), value, lease: ID });
+  void Array.fromAsync(keepAlive(fixture.rpc, ID, { signal: t.signal }));
+  assert.equal(await listed(), "own current");
 });
 
 test("a state from before a restore is not reported for another value of its revision", async (t) => {

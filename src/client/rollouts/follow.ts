@@ -111,14 +111,8 @@ class Reader {
     const { rows, revision, reportedAt, warnings } = await readRows(this.#read, name);
     if (this.#failure !== undefined) throw this.#failure;
     if (evidence !== undefined) evidence.revision ??= revision;
-    const isThere = (lease: string): boolean =>
-      evidence !== undefined &&
-      evidence === this.#evidence &&
-      (reportedAt.get(lease)! > evidence.revision! || evidence.renewals.has(lease));
-    // The samples serve the next reading, so that a claim always rests on the newest reports.
-    const silent = new Set([...reportedAt.keys()].filter((lease) => !isThere(lease)));
-    await evidence?.renewals.sample(silent, this.#limits);
     const isReported = reportedAt.size >= min && rows.every(({ state }) => state === "current");
+    const silent = await this.#silent(reportedAt, evidence, { isReported });
     const shown = rows.map((row) => (isReported && silent.has(row.lease) ? asSilent(row) : row));
     const rollout = {
       isComplete: isReported && silent.size === 0,
@@ -127,6 +121,25 @@ class Reader {
       warnings: [...warnings, ...this.#gone(shown, reportedAt)],
     };
     return { rollout, isReported };
+  }
+
+  /** The leases of the machines that have given no sign of life, or have since fallen silent. */
+  async #silent(
+    reportedAt: ReadonlyMap<string, number>,
+    evidence: Evidence | undefined,
+    { isReported }: { readonly isReported: boolean },
+  ): Promise<Set<string>> {
+    const all = [...reportedAt.keys()];
+    if (evidence === undefined) return new Set(all);
+    const { renewals, revision } = evidence;
+    const wasSeen = (id: string): boolean =>
+      reportedAt.get(id)! > revision! || renewals.of(id)?.hasRisen === true;
+    const unseen = all.filter((id) => !wasSeen(id));
+    // A renewal counts from the next reading on. A machine that returns after a restore renews
+    // first, and then corrects its report. Only the claim needs to ask for those that were seen.
+    await renewals.sample(isReported && unseen.length === 0 ? all : unseen, this.#limits);
+    if (evidence !== this.#evidence) return new Set(all);
+    return new Set([...unseen, ...all.filter((id) => renewals.of(id)?.isOverdue)]);
   }
 
   /** Warns of the machines whose reports have ended before they were current. */

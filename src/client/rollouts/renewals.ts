@@ -1,23 +1,29 @@
 import { type CallContext, type Client, lease, pipelined } from "../core/index.ts";
 
-/** Members tell the remaining time of a lease in whole seconds. The rest allows for their clocks. */
-const SECOND_MS = 1_010;
-
-/** What a member has said of a lease, and when that arrived, by `performance.now()`. */
-export interface Sample {
+/** What members have said of one lease. */
+export interface Observed {
+  /** The remaining time in the last answer, rounded down, and the term of that answer. */
   readonly seconds: number;
   readonly term: number;
-  readonly at: number;
+  /** Whether the remaining time has ever risen. */
+  readonly hasRisen: boolean;
+  /** Whether less than half of the lease's time is left. Holders renew after a third at most. */
+  readonly isOverdue: boolean;
 }
 
 /**
- * Whether a lease was renewed between two samples, of which the second was asked for at `askedAt`.
- * Without a renewal, it loses at least the whole seconds between them. A new leader gives each
- * lease its whole time again, so both samples must be of one term.
+ * Adds an answer to what is known. Only a renewal or a new leader makes the remaining time of a
+ * lease rise. That it has not fallen proves nothing: a leader that stalls stops the leases' clock.
  */
-export function wasRenewed(first: Sample, second: Sample, askedAt: number): boolean {
-  const lost = Math.floor((askedAt - first.at) / SECOND_MS);
-  return first.term === second.term && second.seconds > first.seconds - lost;
+export function observe(
+  before: Observed | undefined,
+  answer: { readonly seconds: number; readonly granted: number; readonly term: number },
+): Observed {
+  const { seconds, granted, term } = answer;
+  // Only a leader that has just taken over has the whole granted time, or more.
+  const isRenewed = before?.term === term && before.seconds < seconds && seconds < granted;
+  const hasRisen = before?.hasRisen === true || isRenewed;
+  return { seconds, term, hasRisen, isOverdue: seconds < Math.floor(granted / 2) || seconds < 0 };
 }
 
 /**
@@ -26,34 +32,26 @@ export function wasRenewed(first: Sample, second: Sample, askedAt: number): bool
  */
 export class Renewals {
   readonly #client: Client;
-  /** By the lease's id in hexadecimal. */
-  readonly #samples = new Map<string, Sample>();
-  readonly #renewed = new Set<string>();
+  readonly #observed = new Map<string, Observed>();
 
   constructor(client: Client) {
     this.#client = client;
   }
 
-  has(id: string): boolean {
-    return this.#renewed.has(id);
+  /** `id` is unsigned and hexadecimal. */
+  of(id: string): Observed | undefined {
+    return this.#observed.get(id);
   }
 
-  /** Asks for those leases whose answer can tell something new. Rejects with `StatusError`. */
-  async sample(ids: Iterable<string>, limits: () => CallContext): Promise<void> {
-    const isDue = (id: string): boolean =>
-      !this.has(id) && performance.now() - (this.#samples.get(id)?.at ?? -Infinity) >= SECOND_MS;
-    for await (const _ of pipelined([...ids].filter(isDue), (id) => this.#sample(id, limits())));
-  }
-
-  async #sample(id: string, context: CallContext): Promise<void> {
-    const askedAt = performance.now();
-    const answer = await this.#client.call(lease.timeToLive, { ID: BigInt(`0x${id}`) }, context);
-    const { TTL: seconds, grantedTTL, header } = answer;
-    // The lease is gone, or a leader has just taken over, and has not begun to count.
-    if (seconds < 0 || seconds > grantedTTL) return void this.#samples.delete(id);
-    const sample = { seconds, term: header?.raftTerm ?? 0, at: performance.now() };
-    const first = this.#samples.get(id);
-    if (first?.term !== sample.term) this.#samples.set(id, sample);
-    else if (wasRenewed(first, sample, askedAt)) this.#renewed.add(id);
+  /** Asks for each lease once. Rejects with `StatusError`. */
+  async sample(ids: readonly string[], limits: () => CallContext): Promise<void> {
+    const answers = pipelined(ids, async (id) => {
+      const ID = BigInt.asIntN(64, BigInt(`0x${id}`));
+      return [id, await this.#client.call(lease.timeToLive, { ID }, limits())] as const;
+    });
+    for await (const [id, { TTL: seconds, grantedTTL: granted, header }] of answers) {
+      const term = header?.raftTerm ?? 0;
+      this.#observed.set(id, observe(this.of(id), { seconds, granted, term }));
+    }
   }
 }

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { textToBytes } from "../../common/base/index.ts";
-import { wasRenewed } from "./renewals.ts";
 import { decodeReport, encodeReport, stateOf } from "./report.ts";
 
 test("two states of one history are equal only if they have the same keys and revisions", () => {
@@ -40,22 +39,4 @@ test("a report of another version has failed, and other values are no reports", 
   assert.equal(decodeReport(textToBytes(later))![0]!.failure, "the report is not of version 1");
   for (const text of ["", "null", "{}", '{"Files":[{"Name":1,"Keys":[]}]}', '{"Files":[null]}'])
     assert.equal(decodeReport(textToBytes(text)), undefined, text);
-});
-
-test("a lease that only runs down is never taken for renewed, however late answers come", () => {
-  const ms = fc.integer({ min: 0, max: 4000 });
-  const claim = fc.property(ms, ms, ms, ms, (phase, answerMs, pauseMs, requestMs) => {
-    const secondsAt = (time: number): number => Math.floor((60_000 + phase - time) / 1000);
-    const askedAt = answerMs + pauseMs;
-    const first = { seconds: secondsAt(0), term: 2, at: answerMs };
-    const second = { seconds: secondsAt(askedAt + requestMs), term: 2, at: askedAt + requestMs };
-    assert.equal(wasRenewed(first, second, askedAt), false);
-  });
-  fc.assert(claim, { numRuns: 1000 });
-});
-
-test("a lease that keeps its time was renewed, unless a new leader has given it that", () => {
-  const first = { seconds: 9, term: 2, at: 0 };
-  assert.equal(wasRenewed(first, { seconds: 9, term: 2, at: 1100 }, 1090), true);
-  assert.equal(wasRenewed(first, { seconds: 10, term: 3, at: 1100 }, 1090), false);
 });

@@ -1,10 +1,16 @@
+import { isDeepStrictEqual } from "node:util";
 import { backoffMs, EMPTY_BYTES, equalBytes, RepeatedFailures } from "../../common/base/index.ts";
 import { type Client, Deadline, isTransient, kv, type StatusError } from "../core/index.ts";
 import { LeaseKeeper, type Pause, RETRY } from "../recipes/index.ts";
 import { decodeReport, encodeReport, type FileReport, keyOf } from "./report.ts";
 
-/** Changes within this time after the first one are written together. */
-const GATHER_MS = 25;
+/**
+ * Changes within this time after the first one are written together. A `rollout` that follows a put
+ * has usually begun by then. It sees the write, and so need not wait for a renewal.
+ */
+const GATHER_MS = 500;
+/** `renewals.ts` must see the whole seconds of the lease fall, and then rise. */
+const RENEWAL_SECONDS = 2;
 /** The pause between writes doubles while changes go on. It exceeds that between two reloads. */
 const BACKOFF = { firstMs: 1_500, maxMs: 5_000 };
 /** How often the stored report is read, in case somebody has deleted it. */
@@ -14,6 +20,7 @@ const REFUSED: Pause = { ms: 5_000 };
 export interface ReporterOptions {
   /** Must have no `machineProblem`. */
   readonly machine: string;
+  /** Less than 6 counts as 6. */
   readonly ttlSeconds: number;
   /** Called once for failures that repeat. The reporter keeps trying. */
   readonly onError: (error: Error) => void;
@@ -26,8 +33,7 @@ interface Entry {
 
 /**
  * Keeps the report of one process on a lease. Callers never wait for it, and it writes only what
- * differs from the stored report. The lease is renewed every second, because `renewals.ts` waits
- * for a renewal.
+ * differs from the stored report.
  */
 export class Reporter extends LeaseKeeper {
   readonly #options: ReporterOptions;
@@ -47,9 +53,10 @@ export class Reporter extends LeaseKeeper {
   #isRefused = false;
 
   constructor(client: Client, options: ReporterOptions) {
+    const ttlSeconds = Math.max(options.ttlSeconds, 3 * RENEWAL_SECONDS);
     super(client, {
-      ttlSeconds: options.ttlSeconds,
-      renewalsPerTtl: Math.max(3, options.ttlSeconds),
+      ttlSeconds,
+      renewalsPerTtl: ttlSeconds / RENEWAL_SECONDS,
       onEnd: () => this.wake(),
       // A restore brings an old report back, and its only sure sign is a broken stream.
       onStream: () => (this.#streams++, this.wake()),
@@ -69,6 +76,8 @@ export class Reporter extends LeaseKeeper {
    * same revisions for other values.
    */
   set(file: FileReport, sameHistory?: AbortSignal): void {
+    const old = this.#entries.get(file.name);
+    if (old?.sameHistory === sameHistory && isDeepStrictEqual(old?.file, file)) return;
     this.#entries.set(file.name, { file, sameHistory });
     this.#changed();
   }

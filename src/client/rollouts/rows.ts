@@ -50,13 +50,15 @@ export async function readRows(read: Read, name: string): Promise<Rows> {
   const present = await readStates(read, selections);
   const rows = found.map(({ pair, file }) => ({
     machine: machineOf(pair.key),
-    lease: pair.lease.toString(16),
+    lease: leaseOf(pair),
     name: file.name,
     ...verdictOf(file, present),
   }));
-  const reportedAt = new Map(found.map(({ pair }) => [pair.lease.toString(16), pair.modRevision]));
+  const reportedAt = new Map(found.map(({ pair }) => [leaseOf(pair), pair.modRevision]));
   return { rows, revision, reportedAt, warnings };
 }
+
+const leaseOf = ({ lease }: api.KeyValue): string => BigInt.asUintN(64, lease).toString(16);
 
 type States = ReadonlyMap<string, Pick<KeysState, "revision" | "count">>;
 
