@@ -18,6 +18,9 @@ export interface Property {
 /** A key that cannot become a property. The message names the key, and never shows its value. */
 export class PropertyError extends Error {}
 
+/** Two keys give one property different values. */
+export class ClashError extends PropertyError {}
+
 /**
  * The properties of keys without their prefix. Throws `PropertyError` for bytes that are not
  * UTF-8, for a name that is empty or too long, and if two keys give one property different values.
@@ -34,8 +37,8 @@ export function* propertiesInSteps(entries: readonly Entry[]): Generator<Step, v
   const taken = new Map<string, { readonly key: string; readonly value: string }>();
   let characters = 0;
   for (const entry of entries) {
-    const refuse = (problem: string): never => {
-      throw new PropertyError(`the key ${quoteBytes(entry.name)} ${problem}`);
+    const refuse = (problem: string, Refusal = PropertyError): never => {
+      throw new Refusal(`the key ${quoteBytes(entry.name)} ${problem}`);
     };
     const [key, text] = [bytesToAnyText(entry.name), bytesToAnyText(entry.value)];
     yield entry.name.length + entry.value.length;
@@ -58,7 +61,7 @@ export function* propertiesInSteps(entries: readonly Entry[]): Generator<Step, v
         refuse(`brings all names to over ${ALL_NAMES_CHARACTERS_MAX} characters`);
       const other = taken.get(name);
       if (other && other.value !== value)
-        refuse(`and the key ${quoteText(other.key)} both set ${quoteText(name)}`);
+        refuse(`and the key ${quoteText(other.key)} both set ${quoteText(name)}`, ClashError);
       taken.set(name, { key, value });
       yield other ? name.length : step;
     }

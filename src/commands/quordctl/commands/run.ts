@@ -102,7 +102,8 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
         found.respelled.filter((key) => !warned.has(key)),
         naming,
       );
-      warned = new Set(found.respelled);
+      for (const one of found.warnings) if (!warned.has(one)) ctl.err(`Warning: ${one}\n`);
+      warned = new Set([...found.respelled, ...found.warnings]);
       return found;
     };
     const prepare = async (readKeys: Read) => {
@@ -148,6 +149,7 @@ async function readVariables(
   unused: Uint8Array[];
   respelled: string[];
   states: KeysState[];
+  warnings: string[];
 }> {
   const layers: Property[][] = [];
   const respelled: string[] = [];
@@ -172,7 +174,7 @@ async function readVariables(
   const variables =
     framework?.environmentOf(layers) ??
     new Map(layers.flat().map(({ name, value }) => [name, value]));
-  return { variables, unused, respelled, states };
+  return { variables, unused, respelled, states, warnings: framework?.warningsOf(layers) ?? [] };
 }
 
 /** Spring splits a variable at its commas, so the first item of `["a","b"]` would be `["a"`. */

@@ -8,11 +8,15 @@ import {
   variablesOf,
 } from "../../../wire/key-files/index.ts";
 import {
+  asQuarkusNests,
+  orderWarning,
   overlay,
+  overlayForQuarkus,
   type Property,
   propertiesAsJson,
   propertiesOf,
-  segmentsOf,
+  quarkusRunWarnings,
+  withSingleProfiles,
 } from "../../../wire/properties/index.ts";
 
 export interface Framework {
@@ -20,6 +24,8 @@ export interface Framework {
   settingsOf(entries: readonly Entry[], naming: Naming): Property[];
   /** The variables for the settings of all prefixes, of which later ones win. */
   environmentOf(layers: readonly (readonly Property[])[]): Map<string, string>;
+  /** What the program gets otherwise from these variables than from a file for each prefix. */
+  warningsOf(layers: readonly (readonly Property[])[]): string[];
 }
 
 /**
@@ -31,12 +37,24 @@ const spring: Framework = {
   environmentOf(layers) {
     return new Map([["SPRING_APPLICATION_JSON", propertiesAsJson(overlay(layers))]]);
   },
+  warningsOf(layers) {
+    const joined = overlay(layers);
+    const kept = new Set(joined);
+    // From several files, Spring fills a map with the members of the last one first.
+    const fromFiles = layers.toReversed().flatMap((layer) => layer.filter((one) => kept.has(one)));
+    const warning = orderWarning(fromFiles, joined);
+    return warning === undefined ? [] : [warning];
+  },
 };
 
 /** By the rule of MicroProfile Config, `%dev.hosts[0]` is `_DEV_HOSTS_0_`. */
 const quarkus: Framework = {
   settingsOf(entries, naming) {
-    const properties = propertiesOf(allowedOf(entries.map(asQuarkusNests), naming));
+    const nested = entries.map(({ name, value }) => ({
+      name: anyTextToBytes(asQuarkusNests(bytesToAnyText(name))),
+      value,
+    }));
+    const properties = withSingleProfiles(propertiesOf(allowedOf(nested, naming)));
     const flat = properties.map(({ name, value }) => ({
       name: anyTextToBytes(name),
       value: anyTextToBytes(value),
@@ -46,10 +64,10 @@ const quarkus: Framework = {
     return properties;
   },
   environmentOf(layers) {
-    // Unlike Spring, Quarkus tells `maxSize` from `max-size`.
-    const joined = overlay(layers, (name) => name);
+    const joined = overlayForQuarkus(layers);
     return new Map(joined.map(({ name, value }) => [variableName(name, ANY_NAME), value]));
   },
+  warningsOf: quarkusRunWarnings,
 };
 
 export const FRAMEWORKS: ReadonlyMap<string, Framework> = new Map([
@@ -63,14 +81,4 @@ function allowedOf(entries: readonly Entry[], naming: Naming): Entry[] {
   return entries.filter(({ name }) =>
     isAllowed(variableName(bytesToAnyText(name), ANY_NAME), naming),
   );
-}
-
-/** In Quarkus's YAML, a nested name with dots is one segment, and `~` stands for its parent. */
-function asQuarkusNests(entry: Entry): Entry {
-  const key = bytesToAnyText(entry.name);
-  if (key.endsWith("/")) return entry;
-  const segments = segmentsOf(key)
-    .filter((segment) => segment !== "~")
-    .map((one, at) => (at > 0 && one.includes(".") && !one.includes('"') ? `"${one}"` : one));
-  return { name: anyTextToBytes(segments.join("/")), value: entry.value };
 }

@@ -1,0 +1,100 @@
+/**
+ * Finds rules that change places. Keys lose the order of every map, and few programs mind. They do
+ * where one member is a pattern that also matches another, since the first match usually wins.
+ */
+import { quoteText } from "../../common/base/index.ts";
+import { KEEP_WHOLE } from "./advice.ts";
+import type { Property } from "./from-keys.ts";
+
+/** Only the broadest patterns of a map are compared with its members, to keep the work linear. */
+const PATTERNS_MAX = 100;
+/** Further parts of a name are not looked at. */
+const DEPTH_MAX = 32;
+
+/** A part of a name: text in brackets, in quotes, or between dots. */
+const PART = /\[[^[\]]*\]|"[^"]*"|[^.[]+/g;
+/** A glob or a regular expression. */
+const WILDCARD = /\*|\.\+|^\^/;
+/** A network such as `10.0.0.0/8`. Its text does not show which others it contains. */
+const NETWORK = /^[\d.:a-f]+\/\d+$/;
+
+interface Member {
+  readonly name: string;
+  /** What a program matches: the member's own name, or the path that it has as its value. */
+  text: string;
+  /** If `text` is a pattern, all that it matches begins with this. */
+  stem: string | undefined;
+  /** The place of its first property in each order. */
+  readonly before: number;
+  after: number;
+  readonly members: Map<string, Member>;
+}
+
+/** A warning if rules have another order in `after`, which has the same objects as `before`. */
+export function orderWarning(
+  before: readonly Property[],
+  after: readonly Property[],
+): string | undefined {
+  const moved = swappedIn(treeOf(before, after));
+  if (moved === undefined) return undefined;
+  const [first, second] = moved.toSorted((a, b) => a.after - b.after).map(({ name }) => name);
+  return (
+    `the order of a map is not kept, so ${quoteText(first!)} now comes before ` +
+    `${quoteText(second!)}: if the first match wins, write these rules as a list, ${KEEP_WHOLE}`
+  );
+}
+
+function treeOf(before: readonly Property[], after: readonly Property[]): Map<string, Member> {
+  const places = new Map(after.map((property, at) => [property, at]));
+  const top = new Map<string, Member>();
+  for (const [at, property] of before.entries()) {
+    const { name, value } = property;
+    // Quarkus keeps no order of a file either.
+    if (/^(?:%|quarkus\.)/.test(name)) continue;
+    const path: Member[] = [];
+    for (const { 0: part, index } of [...name.matchAll(PART)].slice(0, DEPTH_MAX)) {
+      const members = path.at(-1)?.members ?? top;
+      const member = members.get(part) ?? memberOf(name.slice(0, index + part.length), part, at);
+      member.after = Math.min(member.after, places.get(property)!);
+      members.set(part, member);
+      path.push(member);
+    }
+    // A route has its pattern in its value: `shop: /shop/**`, or `shop: {path: /shop/**}`.
+    const hasPath = /\.(?:path|pattern)$/.test(name);
+    const route = path.at(hasPath ? -2 : -1);
+    const stem = WILDCARD.test(value) ? stemOf(value) : undefined;
+    const isRoute = /^\/[^\s,]*$/.test(value) && (hasPath || stem !== undefined);
+    // The items of a list keep their indexes.
+    if (route && isRoute && !route.name.endsWith("]")) [route.text, route.stem] = [value, stem];
+  }
+  return top;
+}
+
+function memberOf(name: string, part: string, before: number): Member {
+  const text = /^["[]/.test(part) ? part.slice(1, -1) : part;
+  const isPattern = WILDCARD.test(text) || text.startsWith("/");
+  const stem = NETWORK.test(text) ? "" : isPattern ? stemOf(text) : undefined;
+  return { name, text, stem, before, after: Infinity, members: new Map() };
+}
+
+function stemOf(pattern: string): string {
+  return pattern.split(/\.[*+]|[*?^{(\\]/, 1)[0]!;
+}
+
+/** Two members of one map, at any depth, that overlap and have changed places. */
+function swappedIn(map: ReadonlyMap<string, Member>): Member[] | undefined {
+  const members = [...map.values()];
+  const patterns = members
+    .filter(({ stem }) => stem !== undefined)
+    .toSorted((a, b) => a.stem!.length - b.stem!.length)
+    .slice(0, PATTERNS_MAX);
+  for (const one of members) {
+    const other = patterns.find(
+      ({ stem, before, after }) =>
+        one.text.startsWith(stem!) && one.before < before !== one.after < after,
+    );
+    const found = other ? [one, other] : swappedIn(one.members);
+    if (found) return found;
+  }
+  return undefined;
+}

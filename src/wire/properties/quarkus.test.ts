@@ -1,0 +1,35 @@
+/** `npm run suite -- applications --only quarkus-files` checks these rules with SmallRye Config. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Property } from "./from-keys.ts";
+import { overlayForQuarkus, quarkusRunWarnings, withSingleProfiles } from "./quarkus.ts";
+
+function layersOf(texts: readonly string[]): Property[][] {
+  const propertyOf = (pair: string): Property => {
+    const [name = "", value = ""] = pair.split("=");
+    return { name, value };
+  };
+  return texts.map((text) => withSingleProfiles(text.split(" ").map(propertyOf)));
+}
+
+function joined(...texts: string[]): string {
+  const pairs = overlayForQuarkus(layersOf(texts)).map(({ name, value }) => `${name}=${value}`);
+  return pairs.toSorted().join(" ");
+}
+
+test("a name for several profiles counts in each, unless one has a name of its own", () => {
+  assert.equal(joined("a=0 %p,q.a=1 %q.a=2"), "%p.a=1 %q.a=2 a=0");
+  assert.equal(joined("%p.a=1", "%p,q.a=2"), "%p.a=2 %q.a=2");
+});
+
+test("a later prefix replaces a name or a list in all profiles, or in the one that it names", () => {
+  assert.equal(joined("%p.a-b=1 %p,q.c[0]=1 %p.d=1", "a.b=2 c=2"), "%p.d=1 a.b=2 c=2");
+  assert.equal(joined("a=1 %q.a=1", "%p.a=2"), "%p.a=2 %q.a=1 a=1");
+});
+
+test("what variables cannot say gets a warning", () => {
+  const said = (...texts: string[]): string => quarkusRunWarnings(layersOf(texts)).join();
+  assert.match(said("a[0]=1 a[1]=2", "%p.a[0]=3"), /"a\[1]" still count/);
+  assert.match(said('%p.quarkus.log.category."org.Cart".level=1'), /lose their case/);
+  assert.equal(said('a[0]=1 quarkus.rest-client."org.Cart".url=1 b."c.d"=1', "%p.a[0]=3"), "");
+});
