@@ -26,6 +26,7 @@ export {
   KEY_FILE_FORMATS,
   type KeyFileFormat,
   readKeyFile,
+  readTree,
   readValueFile,
   writeKeyFile,
 } from "./key-file.ts";

@@ -1,6 +1,6 @@
 import { readDotenv, writeDotenv } from "./dotenv.ts";
 import { type Entry, sortedEntries } from "./entry.ts";
-import { flatten, valueOf } from "./flatten.ts";
+import { flatten, type Tree, valueOf } from "./flatten.ts";
 import { readJson } from "./read-json.ts";
 import { readYaml } from "./read-yaml.ts";
 import { Source, type Warn } from "./source.ts";
@@ -66,7 +66,16 @@ function textsOf(
   warn?: Warn,
 ): ReadonlyMap<string, string> {
   if (format === "env") return readDotenv(source);
-  return flatten(source, format === "json" ? readJson(source) : readYaml(source, document), warn);
+  return flatten(source, readTree(source, format, document), warn);
+}
+
+/** Parses a file as `readKeyFile` does; undefined if it is empty. */
+export function readTree(
+  source: Source,
+  format: "json" | "yaml",
+  document: number,
+): Tree | undefined {
+  return format === "json" ? readJson(source) : readYaml(source, document);
 }
 
 /** Guesses by the first line that is neither blank nor a comment. */

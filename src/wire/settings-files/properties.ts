@@ -9,18 +9,14 @@ import {
 } from "../../common/base/index.ts";
 import { Source, type Tree, unlessInvalid, type Warn } from "../key-files/index.ts";
 import { isStructured, propertyName } from "../properties/index.ts";
-import {
-  activeTexts,
-  type Document,
-  isConditional,
-  SLASH_IN_NAME,
-  type Tell,
-  TEXT_AS_JSON,
-} from "./spring-documents.ts";
+import { changeWarner, SLASH_IN_NAME, TEXT_AS_JSON } from "./changes.ts";
+import { activeTexts, type Document, isConditional, type Tell } from "./spring-documents.ts";
 
 const ADVICE = "name the active profiles with --profile, or choose one with --document";
 const NO_SEPARATOR =
   "this line separates no documents: Spring needs exactly #--- with no comment above or below";
+const NOT_LATIN1 =
+  "Spring would read this line as Latin-1, and the key has it as typed: write \\u escapes";
 
 /** Two or more of the common Chinese characters in GBK. */
 const CHINESE_RUN = /(?:[\xb0-\xd7][\xa1-\xfe]){2,}/g;
@@ -46,13 +42,15 @@ export function readProperties(
   const source = new Source(isLatin1 ? textToBytes(bytesToKey(bytes)) : bytes);
   // Many warnings of single lines must not hide those of documents, so each kind has its limit.
   const [sayOfLine, say] = [source.warner(warn), source.warner(warn)];
-  const reading = { source, say: sayOfLine, isLatin1, isForSpring: profiles.length > 0 };
+  const sayOfChange = changeWarner(source, warn);
+  const isForSpring = profiles.length > 0;
+  const reading = { source, say: sayOfLine, sayOfChange, isLatin1, isForSpring };
   const documents = sectionsOf(source).map(({ pairs, nearMiss }) => {
     const one = { at: pairs[0]!.range[0], texts: textsOf(pairs, reading) };
     if (nearMiss !== undefined && isConditional(one)) say(nearMiss, NO_SEPARATOR);
     return one;
   });
-  if (profiles.length > 0)
+  if (isForSpring)
     return activeTexts(documents, profiles, { say, doubt: (at, why) => source.fail(at, why) });
   if (documents.length <= 1) return documents[0]?.texts ?? new Map();
   if (document === 0) return joinedWithoutChoice(documents, say);
@@ -131,12 +129,13 @@ function sectionsOf({ text }: Source): Section[] {
 interface Reading {
   readonly source: Source;
   readonly say: Tell;
+  readonly sayOfChange: Tell;
   readonly isLatin1: boolean;
   readonly isForSpring: boolean;
 }
 
 function textsOf(pairs: readonly Required<Pair>[], reading: Reading): Map<string, string> {
-  const { source, say, isLatin1, isForSpring } = reading;
+  const { source, say, sayOfChange, isLatin1, isForSpring } = reading;
   const texts = new Map<string, string>();
   for (const line of pairs) {
     const [at, keyEnd, , end] = line.range;
@@ -160,8 +159,9 @@ function textsOf(pairs: readonly Required<Pair>[], reading: Reading): Map<string
         at,
         "the file is not in UTF-8, so this line is read as Latin-1: name its encoding, as in --encoding=gbk",
       );
-    if (isForSpring && propertyName(key) !== key) say(at, SLASH_IN_NAME);
-    if (isForSpring && isStructured(key, value)) say(at, TEXT_AS_JSON);
+    if (propertyName(key) !== key) sayOfChange(at, SLASH_IN_NAME);
+    if (isStructured(key, value)) sayOfChange(at, TEXT_AS_JSON);
+    if (isForSpring && !isLatin1 && /[^\0-\x7f]/.test(typed)) sayOfChange(at, NOT_LATIN1);
     if (/^"[^"]*"$/.test(value)) say(at, "the quotes are part of the value, as in Java");
     if (texts.has(key)) say(at, `${quoteText(key)} is set again, and the last value counts`);
     texts.set(key, value);

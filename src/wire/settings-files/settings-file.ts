@@ -1,4 +1,4 @@
-import { equalBytes, quoteBytes } from "../../common/base/index.ts";
+import { bytesToAnyText, equalBytes, quoteBytes } from "../../common/base/index.ts";
 import {
   type Dump,
   EncodingError,
@@ -9,12 +9,14 @@ import {
   KeyFileError,
   readDotenv,
   readDump,
-  readKeyFile,
+  readTree,
   Source,
   sortedEntries,
   unlessInvalid,
   type Warn,
 } from "../key-files/index.ts";
+import { CHECKED_KEYS_MAX, KEEP_WHOLE, orderWarning, propertyName } from "../properties/index.ts";
+import { audienceOf, changeWarner, warnOfChanges } from "./changes.ts";
 import {
   adviceAfterGuess,
   formatOfDump,
@@ -85,18 +87,46 @@ function readAs(
       return { entries: sortedEntries(texts), variables };
     }
     case "properties":
-      return { entries: sortedEntries(readProperties(bytes, warn, { document, profiles })) };
-    case "toml":
+      return cut(readProperties(bytes, warn, { document, profiles }), warn);
     case "ini": {
       const source = new Source(bytes);
-      const tree = format === "toml" ? readToml(source) : readIni(source, options, warn);
-      return { entries: sortedEntries(flatten(source, tree)) };
+      return cut(flatten(source, readIni(source, options, warn)), warn);
     }
     default:
-      return profiles.length > 0
-        ? { entries: sortedEntries(readSpringYaml(bytes, profiles, warn)) }
-        : { entries: readKeyFile(bytes, format, document, warn) };
+      return cut(
+        profiles.length > 0
+          ? readSpringYaml(bytes, profiles, warn)
+          : textsOfTree(format, new Source(bytes), options, warn),
+        warn,
+      );
   }
+}
+
+function textsOfTree(
+  format: "json" | "yaml" | "toml",
+  source: Source,
+  { name = "", document = 0 }: ImportOptions,
+  warn?: Warn,
+): Map<string, string> {
+  const tree = format === "toml" ? readToml(source) : readTree(source, format, document);
+  if (tree === undefined) return new Map();
+  const texts = flatten(source, tree, warn);
+  const audience = format === "yaml" ? audienceOf(name, tree) : "unknown";
+  warnOfChanges(source, tree, audience, changeWarner(source, warn));
+  return texts;
+}
+
+/** Sorts the values of a file by their keys, and warns if that moves a rule. */
+function cut(texts: ReadonlyMap<string, string>, warn?: Warn): SettingsFile {
+  const entries = sortedEntries(texts);
+  if (texts.size > CHECKED_KEYS_MAX) return { entries };
+  const byKey = new Map(
+    Array.from(texts, ([key, value]) => [key, { name: propertyName(key), value }]),
+  );
+  const sorted = entries.map(({ name }) => byKey.get(bytesToAnyText(name))!);
+  const warning = orderWarning([...byKey.values()], sorted);
+  if (warning !== undefined) warn?.(warning);
+  return { entries };
 }
 
 function readByGuess(bytes: Uint8Array, options: ImportOptions, warn: Warn): SettingsFile {
@@ -116,7 +146,9 @@ function readByGuess(bytes: Uint8Array, options: ImportOptions, warn: Warn): Set
       "the file has Java's escapes or Spring's profiles, so it is read with --format=properties",
     );
   } else if (mayBeProperties(source, guess)) {
-    const java = unlessInvalid(() => readAs("properties", bytes, options));
+    // The reader of .env does not know what keys do to the properties of Java.
+    const warnOfChange: Warn = (one) => guess === "env" && one.endsWith(KEEP_WHOLE) && warn(one);
+    const java = unlessInvalid(() => readAs("properties", bytes, options, warnOfChange));
     const name = java && firstDifference(file.entries, java.entries);
     if (name !== undefined)
       warn(

@@ -9,11 +9,6 @@ const ON_PLATFORM = "spring.config.activate.on-cloud-platform";
 /** Before Spring Boot 2.4, this name had the meaning of `ON_PROFILE`. */
 const ON_PROFILE_OLD = "spring.profiles";
 
-export const SLASH_IN_NAME =
-  "as a property, this slash will become a dot: put the name in brackets to keep it";
-export const TEXT_AS_JSON =
-  "as a property, this text will be read as JSON: begin it with a space to keep it text";
-
 export interface Document {
   /** The index of its beginning in the file's text. */
   readonly at: number;
@@ -49,6 +44,7 @@ export function isConditional(document: Document): boolean {
  * The values, by their keys, that a program gets if it starts with `profiles`. With none, or only
  * `default`, the file chooses. The conditions themselves are left out. `say` gets warnings, and
  * `doubt` what keeps the file from deciding. If `doubt` returns, the profile in question is inactive.
+ * Later documents come first, as they do in a map that Spring binds.
  */
 export function activeTexts(
   documents: readonly Document[],
@@ -83,7 +79,9 @@ export function activeTexts(
   const own = used.flat().find(({ name }) => listName(name) === ACTIVE);
   if (own !== undefined && chosen.length > 0)
     used.push([{ key: withoutIndex(own.key), name: ACTIVE, value: chosen.join() }]);
-  return new Map(overlay(used).map(({ key, value }) => [key, value]));
+  const kept = new Set(overlay(used));
+  const ordered = used.toReversed().flatMap((settings) => settings.filter((one) => kept.has(one)));
+  return new Map(ordered.map(({ key, value }) => [key, value]));
 }
 
 function layerOf({ at, texts }: Document): Layer {

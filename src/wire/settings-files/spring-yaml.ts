@@ -7,8 +7,8 @@ import {
   type Tree,
   type Warn,
 } from "../key-files/index.ts";
-import { isStructured, propertyName } from "../properties/index.ts";
-import { activeTexts, SLASH_IN_NAME, type Tell, TEXT_AS_JSON } from "./spring-documents.ts";
+import { changeWarner, warnOfChanges } from "./changes.ts";
+import { activeTexts, type Tell } from "./spring-documents.ts";
 
 const TRUE = /^(?:[Tt]rue|TRUE|[Yy]es|YES|[Oo]n|ON)$/;
 const FALSE = /^(?:[Ff]alse|FALSE|[Nn]o|NO|[Oo]ff|OFF)$/;
@@ -22,11 +22,12 @@ export function readSpringYaml(
 ): Map<string, string> {
   const source = new Source(bytes);
   const say = source.warner(warn);
+  const sayOfChange = changeWarner(source, warn);
   const flattened = flattener(source, scalarReader(say));
   const documents = readYamlDocuments(source).map((tree) => {
     const texts = flattened(tree);
     dropTopJson(tree, texts);
-    warnOfChanges(tree, "", say);
+    warnOfChanges(source, tree, "profile", sayOfChange);
     return { at: tree.at, texts };
   });
   return activeTexts(documents, profiles, { say, doubt: (at, why) => source.fail(at, why) });
@@ -52,15 +53,5 @@ function dropTopJson(tree: Tree, texts: Map<string, string>): void {
   for (const { name, value } of tree.members) {
     if (value.kind === "map") texts.delete(name);
     else if (value.kind !== "text" && texts.get(name) === "null") texts.set(name, "");
-  }
-}
-
-/** Warns of what will not come back from the keys as the same property. Lists hold anything. */
-function warnOfChanges(tree: Tree, folder: string, say: Tell): void {
-  if (tree.kind !== "map") return;
-  for (const { name, at, value } of tree.members) {
-    if (propertyName(name) !== name) say(at, SLASH_IN_NAME);
-    if (value.kind === "text" && isStructured(folder + name, value.text)) say(at, TEXT_AS_JSON);
-    warnOfChanges(value, `${folder}${name}/`, say);
   }
 }

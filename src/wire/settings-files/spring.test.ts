@@ -92,8 +92,9 @@ test("expressions of profiles have Spring's grammar", () => {
 });
 
 test("with a profile, YAML has Spring's words and integers", () => {
-  const file = "a: on\nb: [No, 'no', 1_000]\nc: -0x10\nd: 1.10\ne: 089\nf.g: ~\nh.i: {}";
-  assert.equal(yaml(file, "x"), 'a=true b=[false,"no",1000] c=-16 d=1.10 e=089 f.g=');
+  const file = "a: on\nb: [No, 'no', 1_000]\nc: -0x10\nd: 1.5\ne: 089\nf.g: ~\nh.i: {}";
+  assert.equal(yaml(file, "x"), 'a=true b=[false,"no",1000] c=-16 d=1.5 e=089 f.g=');
+  assert.match(yaml("a: 1.10", "x"), /^a=1.10\n.* put it in quotes/);
   assert.match(yaml("a: 010", "x"), /^a=8\n.* octal/);
 });
 

@@ -1,0 +1,79 @@
+/** Warns of what a Java program would get otherwise from the keys than from their file. */
+import { isYamlNull, type Source, type Tree, type Warn } from "../key-files/index.ts";
+import { isOfQuarkus, isStructured, KEEP_WHOLE, propertyName } from "../properties/index.ts";
+import type { Tell } from "./spring-documents.ts";
+
+export const SLASH_IN_NAME =
+  "as a property, this slash will become a dot: put the name in brackets for Spring, " +
+  "use run --for quarkus for a name of MicroProfile";
+export const TEXT_AS_JSON =
+  "as a property, this text will be read as JSON: begin it with a space to keep it text";
+const JSON_AS_TEXT =
+  "as a property, this will be the text null or {}, since its name has dots: nest the name";
+const NUMBER_AS_TEXT =
+  "Spring would spell this number otherwise, and the key has it as typed: put it in quotes";
+
+/** Spring makes 1.1 of `1.10`. */
+const TRAILING_ZERO = /^-?\d+\.\d+0$/;
+/** Spring makes 18 of `022`, and 1000 of `1_000`. */
+const OLD_INTEGER = /^[+-]?(?:0[0-7]{2,}|\d+_[\d_]*)$/;
+
+/**
+ * Who reads a file. `profile` is Spring too, with a reader that has already converted the values.
+ * `unknown` may be any program, so only what surprises all of them gets a warning.
+ */
+export type Audience = "profile" | "spring" | "quarkus" | "unknown";
+
+/** Who reads a YAML file, as far as its name and its first level show. */
+export function audienceOf(fileName: string, tree: Tree): Audience {
+  const names = tree.kind === "map" ? tree.members.map(({ name }) => name) : [];
+  if (names.some(isOfQuarkus)) return "quarkus";
+  const hasSpring = names.some((name) => /^spring(?:$|\.)/.test(name));
+  return hasSpring || /^(?:application|bootstrap)\b/.test(fileName) ? "spring" : "unknown";
+}
+
+/** Like `source.warner`. The first warning also names the way out. */
+export function changeWarner(source: Source, warn: Warn | undefined): Tell {
+  const say = source.warner(warn);
+  let count = 0;
+  return (at, text) => say(at, count++ === 0 ? `${text}, ${KEEP_WHOLE}` : text);
+}
+
+/** Warns of the members of a tree. A list is one value in JSON, which holds any name and text. */
+export function warnOfChanges(source: Source, root: Tree, audience: Audience, say: Tell): void {
+  const isJava = audience !== "unknown";
+  const visit = (tree: Tree, folder: string): void => {
+    if (tree.kind !== "map") return;
+    for (const { name, at, value } of tree.members) {
+      const key = folder + name;
+      if (isJava && propertyName(name) !== name) say(at, SLASH_IN_NAME);
+      if (value.kind === "text") {
+        if (isStructured(key, value.text) && (isJava || !isAsExported(source, value)))
+          say(at, TEXT_AS_JSON);
+      } else if (isJava && audience !== "profile" && isEmpty(value) && !isStructured(key, "null")) {
+        say(at, JSON_AS_TEXT);
+      } else if (hasRespelledNumber(value, audience)) {
+        say(at, NUMBER_AS_TEXT);
+      }
+      visit(value, `${key}/`);
+    }
+  };
+  visit(root, "");
+}
+
+/** `export` writes a list in double quotes or as a block if `import` would otherwise spell it differently. */
+function isAsExported(source: Source, { at, text }: { at: number; text: string }): boolean {
+  return /["|]/.test(source.text[at]!) && JSON.stringify(JSON.parse(text)) !== text;
+}
+
+function isEmpty(tree: Tree): boolean {
+  return tree.kind === "map" ? tree.members.length === 0 : "text" in tree && isYamlNull(tree.text);
+}
+
+function hasRespelledNumber(tree: Tree, audience: Audience): boolean {
+  if (audience !== "spring" && audience !== "profile") return false;
+  const has = (one: Tree): boolean => hasRespelledNumber(one, audience);
+  if (tree.kind === "list") return tree.items.some(has);
+  if (tree.kind === "map" || tree.kind === "text") return false;
+  return TRAILING_ZERO.test(tree.text) || (audience === "spring" && OLD_INTEGER.test(tree.text));
+}
