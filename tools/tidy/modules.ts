@@ -55,7 +55,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     history: { kind: "edge", imports: "base timers points proto core recipes" },
     transfer: {
       kind: "edge",
-      imports: "base timers proto policy core recipes history",
+      imports: "base timers proto properties policy core recipes history",
       types: "key-files",
     },
     directory: { kind: "edge", imports: "base timers files proto sockets policy core recipes" },
@@ -164,7 +164,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     "console-loader": { kind: "edge", imports: "base", types: "console" },
     "console-ui": {
       kind: "edge",
-      imports: "base key-files policy settings-files",
+      imports: "base key-files properties policy settings-files",
       types: "console",
     },
   },

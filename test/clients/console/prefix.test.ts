@@ -114,6 +114,15 @@ test("an export as .properties has the names that Spring reads", async () => {
   );
 });
 
+test("an import and an export warn of what a Java program would read differently", async () => {
+  await sdk.put("twice/quarkus/log/org.shop", "debug");
+  const file = "quarkus.log.org.shop=info\npaths[/staff/**]=closed\npaths[/**]=open";
+  const { warnings } = await previewImport(ask("prefix=twice/&format=properties", file));
+  assert.match(warnings.join(), /order of a map.*both set.*"twice\/quarkus\/log\/org.shop"/);
+  const { warning } = await exportPrefix(ask("prefix=twice/&format=properties"));
+  assert.match(warning!, /Quarkus does not find/);
+});
+
 test("the leases of a rollback take one call, however many keys it has", async () => {
   const { revision: to } = await sdk.put("many/first", "");
   const puts = Array.from({ length: 100 }, (_, at) => op.put(`many/${at}`, "x".repeat(1000)));

@@ -31,7 +31,9 @@ import {
   countsOf,
   entriesOf,
   haveSameChanges,
+  type ImportQuery,
   list,
+  overlapWarnings,
   type Plan,
   pairsBelow,
   planImport,
@@ -46,7 +48,11 @@ import {
   shown,
 } from "../../../server/http-api/index.ts";
 import { KeyFileError, type Warn, writeKeyFile } from "../../../wire/key-files/index.ts";
-import { PropertyError, writeProperties } from "../../../wire/properties/index.ts";
+import {
+  PropertyError,
+  quarkusExportWarning,
+  writeProperties,
+} from "../../../wire/properties/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
 import { entriesIn } from "./import-file.ts";
 import { previewOf, senderOf } from "./preview.ts";
@@ -139,13 +145,18 @@ export async function exportPrefix(request: ApiRequest): Promise<ExportAnswer> {
     revision,
     count: pairs.length,
     leased: pairs.filter(({ lease }) => lease !== 0n).length,
+    warning: format === "properties" ? quarkusExportWarning(entries) : undefined,
     text: lines.map((line) => `${line}\n`).join(""),
   };
 }
 
 export async function previewImport(request: ApiRequest): Promise<ImportPreview> {
   const warnings: string[] = [];
-  const plan = await plannerOf(request, (warning) => warnings.push(warning))();
+  const query = importIn(request, (warning) => warnings.push(warning));
+  const plan = await planAt(request, query);
+  const limits = { ...request.context, receiveBytesMax: READ_MAX.bytes };
+  const read: Read = (asked) => request.client.call(kv.range, asked, limits);
+  warnings.push(...(await overlapWarnings(read, query)));
   let bytesLeft = PREVIEW_MAX.bytes;
   const changeJson = (change: KeyChange): ImportChange => {
     const { before, after } = change;
@@ -159,7 +170,7 @@ export async function previewImport(request: ApiRequest): Promise<ImportPreview>
   const preview = previewOf((_, send) => commitImport(send, plan).catch(adviseParts));
   return {
     ...(plan.changes.length > 0 && (await preview(request))),
-    folder: keyJson(folderIn(request.query)),
+    folder: keyJson(query.folder),
     seen: plan.revision,
     counts: countsOf(plan),
     leased: plan.leased,
@@ -173,11 +184,11 @@ export async function previewImport(request: ApiRequest): Promise<ImportPreview>
  * import is then planned again, and retried if the new plan makes exactly the same changes.
  */
 export async function importFile(request: ApiRequest): Promise<Written> {
-  const planAt = plannerOf(request);
-  const previewed = await planAt(seenIn(request.query));
+  const query = importIn(request);
+  const previewed = await planAt(request, query, seenIn(request.query));
   let written = await commit(request, previewed);
   for (let attempts = 1; written === undefined && attempts < IMPORT_ATTEMPTS_MAX; attempts++) {
-    const plan = await planAt();
+    const plan = await planAt(request, query);
     if (plan.changes.length === 0) return {};
     if (!haveSameChanges(plan, previewed)) break;
     written = await commit(request, plan);
@@ -218,22 +229,25 @@ export async function findRollbackLeases(request: ApiRequest): Promise<RollbackL
   return { hasLease: await rollbackHasLease(source, rollback) };
 }
 
-/** Parses the file. The returned function plans its import at a revision, by default the latest. */
-function plannerOf(
-  request: ApiRequest,
-  warn: Warn = () => {},
-): (revision?: number) => Promise<Plan> {
+/** Parses the file, and refuses an import that looks like an accident. */
+function importIn(request: ApiRequest, warn: Warn = () => {}): ImportQuery {
   const { query } = request;
   const folder = folderIn(query);
   const entries = orInvalid(() => entriesIn(request, folder, warn));
   if (entries.length === 0) throw new Problem(400, "the file has no keys");
-  const pairs = pairsBelow(folder, entries);
-  if (pairs[0]!.key.length === 0) throw new Problem(400, 'the name "" needs a prefix');
+  if (folder.length + entries[0]!.name.length === 0)
+    throw new Problem(400, 'the name "" needs a prefix');
   const prunes = query.choice("prune", ["false", "true"]) === "true";
   if (prunes && folder.every((byte) => byte === "/".charCodeAt(0)))
     throw new Problem(400, "this would delete other keys in the whole store: name a prefix");
-  const pruned = prunes ? folder : undefined;
-  return (revision) => planImport(boundedReader(request, "import"), pairs, pruned, revision);
+  return { folder, entries, prunes };
+}
+
+/** Plans an import at a revision, by default the latest. */
+function planAt(request: ApiRequest, query: ImportQuery, revision?: number): Promise<Plan> {
+  const { folder, entries, prunes } = query;
+  const read = boundedReader(request, "import");
+  return planImport(read, pairsBelow(folder, entries), prunes ? folder : undefined, revision);
 }
 
 /** Whether one of two prefixes contains the other. */

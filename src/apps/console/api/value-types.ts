@@ -64,6 +64,8 @@ export interface ExportAnswer {
   readonly count: number;
   /** The number of keys that have a lease. The file does not record leases. */
   readonly leased: number;
+  /** What `quordctl export` would warn of. */
+  readonly warning: string | undefined;
   readonly text: string;
 }
 

@@ -8,7 +8,7 @@ import {
   uintFlag,
 } from "../../../common/command-line/index.ts";
 import { KEY_FILE_FORMATS, variablesOf, writeKeyFile } from "../../../wire/key-files/index.ts";
-import { writeProperties } from "../../../wire/properties/index.ts";
+import { quarkusExportWarning, writeProperties } from "../../../wire/properties/index.ts";
 import { fail } from "../../../wire/proto/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
@@ -40,7 +40,8 @@ YAML holds any keys. If another format cannot hold one, the command names it
 and prints nothing.
 
 The format properties is for Spring and other Java programs. It has names such
-as db.port and hosts[0], which "import" keeps as they are.`,
+as db.port and hosts[0], which "import" keeps as they are. So to edit keys,
+export them as YAML.`,
   example: `
 quordctl put shop/db/port 5432
 quordctl export shop/ > shop.json
@@ -71,6 +72,8 @@ quordctl export shop/ --format env`,
     await printLines(ctl, orInvalid(below(folder), write));
     if (format === "env")
       warnOfNewNames(ctl, respelledKeys(variablesOf(entries, naming), naming), naming);
+    const warning = format === "properties" && quarkusExportWarning(entries);
+    if (warning) ctl.err(`Warning: ${warning}\n`);
     if (pairs.length === 0) ctl.err(`No key begins with ${quoteBytes(folder)}.\n`);
     const leased = pairs.filter(({ lease }) => lease !== 0n).length;
     if (leased > 0) ctl.err(`The file holds no leases. Keys that have one: ${leased}\n`);

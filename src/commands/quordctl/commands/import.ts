@@ -4,6 +4,7 @@ import type { Client } from "../../../client/core/index.ts";
 import {
   countsOf,
   type ImportQuery,
+  overlapWarnings,
   pairsBelow,
   planImport,
 } from "../../../client/transfer/index.ts";
@@ -48,6 +49,8 @@ quordctl export shop/ | quordctl import - --prefix staging/shop/`,
       throw new Exit(EXIT.invalidInput, 'the name "" needs a prefix');
     const client = await ctl.connect(undefined, { isQuiet: true });
     const query = { folder, entries, prunes: flags.prune };
+    for (const warning of await overlapWarnings(reader(ctl, client), query))
+      ctl.err(`Warning: ${warning}\n`);
     const store = flags["in-parts"] ? importInParts : importAtOnce;
     await store(ctl, client, query, { isDryRun: flags["dry-run"] });
   },

@@ -48,6 +48,21 @@ export const browserScenarios: Scenarios = {
     await client.delete({ prefix: "ini/" });
   },
 
+  "Indent says when it turns a Java program's list into a text": async (scenario) => {
+    const { page, goto, client, screenshot } = scenario;
+    const warning = page.getByText("this list becomes a text");
+    await client.put("indent/shop.hosts", '["a","b"]');
+    await goto("/keys?key=indent/shop.hosts");
+    await page.getByRole("button", { name: "Edit", exact: true }).click();
+    const indent = page.getByRole("button", { name: "Indent" });
+    await indent.waitFor();
+    assert.equal(await warning.count(), 0);
+    await indent.click();
+    await warning.waitFor();
+    await screenshot("indented-list");
+    await client.delete({ prefix: "indent/" });
+  },
+
   "long names are shown whole in the tree, the table and a comparison": async (scenario) => {
     const { page, goto, client, screenshot } = scenario;
     const expectWhole = async (view: string): Promise<void> => {

@@ -9,7 +9,7 @@ import { Text } from "../../parts/text.tsx";
 import { Problem, useAction } from "../../shell/api.ts";
 import { useLeaveGuard } from "../../shell/router.ts";
 import { bytesOf, hexDraft, problemOf, textDraft } from "../value/draft.ts";
-import { DraftBar, KubernetesWarning } from "../value/editing.tsx";
+import { BlanksWarning, DraftBar, KubernetesWarning } from "../value/editing.tsx";
 import { Editor } from "../value/editor.tsx";
 import { KeyField, useTypedKey } from "../value/key-field.tsx";
 import { languageOf } from "../value/syntax.ts";
@@ -65,6 +65,7 @@ export function EditDialog({ edit, onClose }: { edit: KeyEdit; onClose: () => vo
   return (
     <Dialog isWide title={title} footer={footer} onClose={cancel} onSubmit={apply}>
       {edit.base.isKubernetes && <KubernetesWarning />}
+      {value && <BlanksWarning keyBytes={edit.key} before={start} after={value} />}
       <div class="value-frame folder-editor">
         <DraftBar draft={draft} isValid={!problem} onChange={setDraft} />
         <Editor

@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { bytesToAnyText, equalBytes, indentJson, isJson } from "../../../../common/base/index.ts";
+import { blanksWarning } from "../../../../wire/properties/index.ts";
 import { Button } from "../../parts/button.tsx";
 import { Notice } from "../../parts/states.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
@@ -70,6 +71,7 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
   return (
     <>
       <Warnings edit={edit} theirs={theirs} />
+      {typed && <BlanksWarning keyBytes={keyBytes} before={base.value} after={typed} />}
       <div class="value-frame">
         <DraftBar draft={draft} isValid={!problem} onChange={setDraft} />
         <Editor
@@ -153,6 +155,19 @@ export function KubernetesWarning(): VNode {
   return (
     <Notice tone="warning">Kubernetes does not check what is saved here. Prefer kubectl.</Notice>
   );
+}
+
+/** Says when Indent, or a typed blank, turns a Java program's list into a text, or the reverse. */
+export function BlanksWarning({
+  keyBytes,
+  before,
+  after,
+}: Record<"keyBytes" | "before" | "after", Uint8Array>): VNode | null {
+  const warning = useMemo(
+    () => blanksWarning(bytesToAnyText(keyBytes), bytesToAnyText(before), bytesToAnyText(after)),
+    [keyBytes, before, after],
+  );
+  return warning === undefined ? null : <Notice tone="warning">Warning: {warning}</Notice>;
 }
 
 function Warnings({ edit: { base, draft }, theirs }: { edit: Edit; theirs: Stored | undefined }) {

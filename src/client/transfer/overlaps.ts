@@ -1,0 +1,80 @@
+/**
+ * Finds keys that would set the same thing twice after an import. `db/port` from YAML and `db.port`
+ * from `.properties` are two keys, but one property and one variable.
+ */
+import { bytesToAnyText, concatBytes, keyAfter, quoteBytes } from "../../common/base/index.ts";
+import type { Entry } from "../../wire/key-files/index.ts";
+import {
+  CHECKED_KEYS_MAX,
+  ClashError,
+  KEEP_WHOLE,
+  PropertyError,
+  propertiesOf,
+  propertyName,
+  relaxedName,
+  someOf,
+} from "../../wire/properties/index.ts";
+import { prefixRange } from "../core/index.ts";
+import type { Read } from "../history/index.ts";
+import type { ImportQuery } from "./import-parts.ts";
+import { entriesOf } from "./listing.ts";
+
+/** The warnings for an import. It never rejects: a user need not be able to read the whole folder. */
+export async function overlapWarnings(read: Read, query: ImportQuery): Promise<string[]> {
+  const { folder, entries, prunes } = query;
+  if (entries.length > CHECKED_KEYS_MAX) return [];
+  const stale = prunes ? [] : await readOverlapped(read, query).catch(() => []);
+  const clash = clashOf([...stale, ...entries]);
+  const refusal = clash && `${clash}, so no program can read the prefix as properties`;
+  if (stale.length === 0) return refusal ? [`${refusal}: remove one of them, ${KEEP_WHOLE}`] : [];
+  const keys = someOf(stale.map(({ name }) => quoteBytes(concatBytes([folder, name]))));
+  const warning =
+    `the file's settings or lists are also in other keys, which stay: ${keys}; ` +
+    `delete those, as --prune does, ${KEEP_WHOLE}`;
+  return refusal ? [refusal, warning] : [warning];
+}
+
+/** The stored keys that the file does not have, but whose meaning it sets. */
+async function readOverlapped(read: Read, { folder, entries }: ImportQuery): Promise<Entry[]> {
+  const limit = CHECKED_KEYS_MAX;
+  const own = new Set(entries.map(({ name }) => bytesToAnyText(name)));
+  const claimed = new Set([...own].flatMap((key) => marksOf(key).claims));
+  const isOverlapped = ({ key }: { key: Uint8Array }): boolean => {
+    const name = bytesToAnyText(key.subarray(folder.length));
+    return !own.has(name) && marksOf(name).yieldsTo.some((mark) => claimed.has(mark));
+  };
+  const { kvs } = await read({ ...prefixRange(folder), keysOnly: true, limit });
+  const found = kvs.filter(isOverlapped);
+  if (found.length === 0) return [];
+  const span = await read({ key: found[0]!.key, rangeEnd: keyAfter(found.at(-1)!.key), limit });
+  return entriesOf(folder, span.kvs.filter(isOverlapped));
+}
+
+/**
+ * A key of the file overlaps a stored key if it claims a mark to which that one yields. The item 0
+ * of a list begins the list anew, and a key without an index may hold a whole list.
+ */
+function marksOf(key: string): { claims: string[]; yieldsTo: string[] } {
+  // Such a key only marks a folder.
+  if (key.endsWith("/")) return { claims: [], yieldsTo: [] };
+  const name = propertyName(key);
+  const names = [
+    `property ${relaxedName(name)}`,
+    `variable ${name.replaceAll(/[.-]/g, "_").toUpperCase()}`,
+  ];
+  const [list, index] = relaxedName(name).split(/\[(\d*)\]/, 2);
+  if (index === undefined) return { claims: [...names, `items ${list}`], yieldsTo: names };
+  const claims = [...names, `property ${list}`, ...(Number(index) === 0 ? [`items ${list}`] : [])];
+  return { claims, yieldsTo: [...names, `items ${list}`] };
+}
+
+function clashOf(entries: readonly Entry[]): string | undefined {
+  try {
+    propertiesOf(entries);
+  } catch (error) {
+    if (error instanceof ClashError) return error.message;
+    // Such keys, as those with binary values, were never meant to be properties.
+    if (!(error instanceof PropertyError)) throw error;
+  }
+  return undefined;
+}
