@@ -8,6 +8,7 @@ import { runCommand, say } from "../../lib/cluster/command.ts";
 import { checkBalancers, checkFixedTimeouts, checkLostMember } from "./load-balancing.ts";
 import { checkExamples } from "./examples.ts";
 import { checkGuide } from "./guide.ts";
+import { checkQuarkusFiles } from "./quarkus-files/check.ts";
 import { checkSpringFiles } from "./spring-files/check.ts";
 
 const { values } = parseArgs({
@@ -21,6 +22,7 @@ const PARTS: Readonly<Record<string, () => Promise<void>>> = {
   "examples-simple": () => checkExamples("simple"),
   "examples-jwt": () => checkExamples("jwt"),
   "spring-files": () => checkSpringFiles(values.files),
+  "quarkus-files": checkQuarkusFiles,
   "balancers-settings": checkBalancers,
   "balancers-lost-member": checkLostMember,
   "balancers-fixed-timeouts": checkFixedTimeouts,

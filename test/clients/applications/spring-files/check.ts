@@ -12,8 +12,8 @@ import { runCtl } from "../../../../src/commands/quordctl/testkit.ts";
 import { ROOT } from "../../../lib/binaries.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { freshFile } from "../../../lib/daemon.ts";
-import { run } from "../../../lib/processes.ts";
 import { findProgram } from "../../../lib/system-programs.ts";
+import { runJava } from "../java.ts";
 import { outputOf, SecureCluster } from "../secure-cluster.ts";
 
 const PASSWORD = "spring-secret";
@@ -106,16 +106,8 @@ function copyOf(file: string): string {
 }
 
 async function bind(cluster: SecureCluster, environments: readonly Variables[]): Promise<Bound[]> {
-  const [classPath, results] = [freshFile("class-path", ""), freshFile("results.json", "")];
-  await runLong("mvn", [
-    "--quiet",
-    `--file=${join(ROOT, "examples/spring-boot/pom.xml")}`,
-    "dependency:build-classpath",
-    `-Dmdep.outputFile=${classPath}`,
-  ]);
-  await runLong("java", [
-    "-XX:TieredStopAtLevel=1",
-    `--class-path=${readFileSync(classPath, "utf8")}`,
+  const results = freshFile("results.json", "");
+  await runJava(join(ROOT, "examples/spring-boot/pom.xml"), [
     ...(await tlsOptions(cluster)),
     join(import.meta.dirname, "Bind.java"),
     freshFile("environments.json", JSON.stringify(environments)),
@@ -125,12 +117,6 @@ async function bind(cluster: SecureCluster, environments: readonly Variables[]):
   return JSON.parse(readFileSync(results, "utf8"), (_, value) =>
     typeof value === "string" && /^-?\d+\.\d+(?:E-?\d+)?$/.test(value) ? Number(value) : value,
   );
-}
-
-/** The first run of Maven downloads the libraries, which can take minutes. */
-async function runLong(program: string, args: readonly string[]): Promise<void> {
-  const { code, stdout, stderr } = await run(program, args, { timeoutMs: 600_000 });
-  assert.equal(code, 0, `${program}: ${stdout}${stderr}`);
 }
 
 /** The certificate names no user, so only the password lets Spring read. */
