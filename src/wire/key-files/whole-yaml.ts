@@ -13,6 +13,7 @@ import {
   type YAMLError,
 } from "yaml";
 import { TOO_DEEP } from "./flatten.ts";
+import { pastedSpaceInYaml } from "./pasted-space.ts";
 import type { Source } from "./source.ts";
 
 type Options = ConstructorParameters<typeof Composer>[0];
@@ -38,6 +39,8 @@ export function wholeDocuments(source: Source, options: Options): Document.Parse
   const second = older === source.text ? undefined : parse(older, options);
   if (second !== undefined && second.error === undefined) return second.documents;
   const [at] = error.pos;
+  const pasted = pastedSpaceInYaml(source.text);
+  if (pasted !== undefined) source.refusePastedSpace(pasted);
   if (error.code !== "RESOURCE_EXHAUSTION") refuseOpenQuote(source, documents, at);
   return source.fail(at, PROBLEMS[error.code] ?? "this is not expected here");
 }

@@ -69,6 +69,7 @@ test("an error names its place and its cause", () => {
     ["YAML", "a: 1\nb: 'c\nd: 1\n", /^line 2, column 4: the quote is not closed/],
     ["YAML", "a: [1, 2\n", /^line 2, column 1: .* bracket/],
     ["YAML", "a: [- b]\n", /^line 1, column \d: /],
+    ["YAML", "a: 1\nb:\u00a02\n", /^line 2, column 3: a no-break space/],
     ["YAML", "a: 1\n|\n", /^line 2, column 1: /],
     ["YAML", 'a: 1\n"a": 2\n', /^line 2, column 1: this name is set in line 1 already$/],
     ["YAML", "a: *b\n", /^line 1, column 4: no anchor of this name/],
