@@ -38,6 +38,7 @@ export const scenarios: Scenarios = {
     await scenario.screenshot("value-syntax");
     await press("Back");
     await page.getByRole("textbox", { name: "Value" }).press("Control+a");
+    await page.keyboard.press("Backspace");
     await page.keyboard.insertText("a: b");
     await press("Review changes");
     await press("Save");
