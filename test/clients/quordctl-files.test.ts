@@ -354,7 +354,7 @@ async function checkFrameworks(): Promise<void> {
   );
   const shown = "$_DEV_PORT,$LOG__ORG_CART_,$SPRING_HOSTS_0_,$SPRING_HOSTS_1_";
   const quarkus = `run --for quarkus --env java,eu -- sh -c 'echo ${shown}'`;
-  assert.equal(await sh(quarkus), "0 1,debug,c,");
+  assert.match(await sh(quarkus), /^0 Warning: .*org\.Cart.* lose their case.*\n1,debug,c,$/);
   await out("put eu/ld%preload x");
   assert.match(await sh(quarkus), /^3 .*would set LD_PRELOAD/);
 }
