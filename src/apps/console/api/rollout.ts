@@ -2,7 +2,7 @@ import { bytesToAnyText, EMPTY_BYTES } from "../../../common/base/index.ts";
 import { kv, StatusError } from "../../../client/core/index.ts";
 import { readRows } from "../../../client/rollouts/index.ts";
 import type { ApiRequest } from "./request.ts";
-import type { RolloutAnswer } from "./rollout-types.ts";
+import type { RolloutAnswer, RolloutState } from "./rollout-types.ts";
 
 const ROWS_MAX = 100;
 
@@ -14,8 +14,9 @@ export async function getRollout({ client, query, context }: ApiRequest): Promis
       if (!(error instanceof StatusError && error.is("permissionDenied"))) throw error;
     },
   );
-  const byState = Object.groupBy(found?.rows ?? [], ({ state }) => state);
-  const { failed = [], behind = [], current = [] } = byState;
+  const rowsOf = (wanted: RolloutState) =>
+    found?.rows.filter(({ state }) => state === wanted) ?? [];
+  const [failed, behind, current] = [rowsOf("failed"), rowsOf("behind"), rowsOf("current")];
   return {
     counts: { failed: failed.length, behind: behind.length, current: current.length },
     rows: [...failed, ...behind, ...current].slice(0, ROWS_MAX),
