@@ -42,6 +42,15 @@ test("a schema that names a file describes it at that place", () => {
   assert.match(problemOf(schema, "prod/a.yaml", "db: {}"), /required property 'host'/);
 });
 
+test("a file whose name the schema has only at another place must fit the whole schema", () => {
+  const schema = { properties: { prod: { properties: { "a.yaml": true } } }, required: ["db"] };
+  assert.equal(problemOf(schema, "prod/a.yaml", "b: 1"), "");
+  for (const name of ["a.yaml", "test/a.yaml"])
+    assert.match(problemOf(schema, name, "b: 1"), /required property 'db'/, name);
+  const inAnyFolder = { additionalProperties: { allOf: [{ properties: { "a.yaml": DB } }] } };
+  assert.match(problemOf(inAnyFolder, "test/a.yaml", "db: {}"), /required property 'host'/);
+});
+
 test("a later document may leave out what the first has, and an empty file is an empty map", () => {
   const first = "---\n---\ndb: {host: h}\n---\n";
   assert.equal(problemOf(DB, "a.yaml", `${first}db: {port: 1}`), "");

@@ -92,11 +92,16 @@ export class KeySchema {
 
   /**
    * The segments that lead to the part of the schema for a file. There are none, so that the whole
-   * schema describes the file, unless the schema has a property with the file's name.
+   * schema describes the file, unless the file's name is among the `properties` of its folder.
    */
   placeOfFile(name: string): string[] {
     const segments = name.split("/").filter(Boolean);
-    return this.#outline.names.has(segments.at(-1)!) ? segments : [];
+    let folder = this.#withBeside([this.#outline.root]);
+    for (const segment of segments.slice(0, -1))
+      folder = this.#withBeside(folder.flatMap((rules) => this.#partsFor(rules, segment)));
+    const isNamed = ({ properties = {} }: Rules) =>
+      Object.hasOwn(properties, segments.at(-1) ?? "");
+    return folder.some(isNamed) ? segments : [];
   }
 
   /** The rule that a parsed value breaks at the place to which the segments lead. */
@@ -207,14 +212,20 @@ export class KeySchema {
 
   /** Without this condition, `{"minimum": 1}` would accept 0, because it accepts any text. */
   #asksForText(part: Schema): boolean {
-    const parts = new Set([part]);
+    return this.#withBeside([part]).some((rules) => {
+      const namesKind = "types" in rules || "enum" in rules || "const" in rules;
+      return namesKind && keywordAgainst(rules, "string") === undefined;
+    });
+  }
+
+  /** These parts and all that may apply to the same value, except under `not`. */
+  #withBeside(given: readonly Schema[]): Rules[] {
+    const parts = new Set(given);
     for (const rules of parts) {
       if (typeof rules === "boolean") continue;
-      const namesKind = "types" in rules || "enum" in rules || "const" in rules;
-      if (namesKind && keywordAgainst(rules, "string") === undefined) return true;
       for (const each of this.#outline.beside(rules)) if (each !== rules.not) parts.add(each);
     }
-    return false;
+    return [...parts].filter((part) => typeof part !== "boolean");
   }
 }
 
