@@ -42,7 +42,7 @@ export function readYaml(
 export function readYamlDocuments(source: Source): Tree[] {
   // One reader counts the aliases of the whole file.
   const reader = new YamlReader(source);
-  return filledDocuments(source).map(({ contents }) => reader.tree(contents!));
+  return filledDocuments(source).map(({ contents }) => reader.document(contents!));
 }
 
 function filledDocuments(source: Source): Document.Parsed[] {
@@ -76,6 +76,12 @@ class YamlReader {
     this.#source = source;
   }
 
+  /** An anchor ends with its document. Only an import allows it in later ones, as it always has. */
+  document(contents: ParsedNode): Tree {
+    if (this.#source.isWhole) this.#anchors.clear();
+    return this.tree(contents);
+  }
+
   tree(node: ParsedNode): Tree {
     const [at] = node.range;
     if (isAlias(node)) return this.#aliased(node.source, at);
@@ -97,7 +103,7 @@ class YamlReader {
     const source: Source = this.#source;
     const anchor = this.#anchors.get(name);
     if (anchor === undefined) {
-      const shown = source.isWhole ? "of this name" : quoteText(name);
+      const shown = source.isWhole ? "of this name in this document" : quoteText(name);
       source.fail(at, `no anchor ${shown} ends before its alias`);
     }
     this.#nodes += anchor.nodes;

@@ -31,8 +31,14 @@ const PROBLEMS: Partial<Record<ErrorCode, string>> = {
   TAB_AS_INDENT: "a tab cannot indent: use spaces",
 };
 
+/** What SnakeYAML and libyaml refuse anywhere in a file. The library lets it pass. */
+const UNPRINTABLE = /(?![\t\n\u0085])[\p{Cc}\uFFFE\uFFFF]/u;
+
 /** Throws `KeyFileError`. */
 export function wholeDocuments(source: Source, options: Options): Document.Parsed[] {
+  const control = source.text.search(UNPRINTABLE);
+  if (control >= 0)
+    source.fail(control, "a control character: remove it, or write an escape in double quotes");
   const { documents, error } = parse(source.text, options);
   if (error === undefined) return documents;
   const older = asOlderYaml(source.text);
