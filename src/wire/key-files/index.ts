@@ -36,4 +36,4 @@ export { readJson } from "./read-json.ts";
 export { readYamlDocuments } from "./read-yaml.ts";
 export { EncodingError, Source, type Warn } from "./source.ts";
 export { isAllowed, type Naming, type Variable, variableName, variablesOf } from "./variables.ts";
-export { isExactScalar, writeValueFile } from "./write-tree.ts";
+export { asJson, isExactScalar, writeValueFile } from "./write-tree.ts";

@@ -107,7 +107,7 @@ function* yamlLines(branches: readonly Branch[], indent: string): Generator<stri
  * `1.10`. An object with members needs quotes, or it would come back as several keys. Returns
  * undefined if the value needs quotes.
  */
-function asJson(text: string): string | undefined {
+export function asJson(text: string): string | undefined {
   if (text === "{}" || isExactScalar(text)) return text;
   if (!text.startsWith("[") || /\\ud[89a-f]/.test(text)) return undefined;
   try {

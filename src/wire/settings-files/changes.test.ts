@@ -96,3 +96,7 @@ test("an export is imported without a warning", () => {
   for (const format of ["json", "yaml"] as const)
     assert.equal(said({ format }, writeKeyFile(entries, format).join("\n")), "");
 });
+
+test("a text that spells a very deep list is imported", () => {
+  assert.equal(said("a.json", `{"a": "${"[".repeat(20_000)}${"]".repeat(20_000)}"}`), "");
+});

@@ -1,5 +1,5 @@
 /** Warns of what a Java program would get otherwise from the keys than from their file. */
-import { isYamlNull, type Source, type Tree, type Warn } from "../key-files/index.ts";
+import { asJson, isYamlNull, type Source, type Tree, type Warn } from "../key-files/index.ts";
 import { isOfQuarkus, isStructured, KEEP_WHOLE, propertyName } from "../properties/index.ts";
 import type { Tell } from "./spring-documents.ts";
 
@@ -61,9 +61,9 @@ export function warnOfChanges(source: Source, root: Tree, audience: Audience, sa
   visit(root, "");
 }
 
-/** `export` writes a list in double quotes or as a block if `import` would otherwise spell it differently. */
+/** `export` writes a list in double quotes or as a block unless `asJson` can spell it. */
 function isAsExported(source: Source, { at, text }: { at: number; text: string }): boolean {
-  return /["|]/.test(source.text[at]!) && JSON.stringify(JSON.parse(text)) !== text;
+  return /["|]/.test(source.text[at]!) && asJson(text) === undefined;
 }
 
 function isEmpty(tree: Tree): boolean {
