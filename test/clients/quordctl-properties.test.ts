@@ -100,3 +100,12 @@ test("a user who may not read the other keys hears nothing of the look at them",
   assert.equal(await said("put i/shop.workers 8 --user=one:p"), "");
   assert.equal(await importOf("i/", "shop.workers=9", "--user=one:p"), "");
 });
+
+test("an import that reaches no member does not wait again for its warnings", async () => {
+  const gone = await startMember("quord");
+  await gone.stop();
+  const line = [`--endpoints=${gone.endpoint}`, "--command-timeout=100ms", "import", "-"];
+  const { status, err } = await runCtl([...line, "--prefix=g/"], { stdin: "a.b: 1\na: {b: 2}" });
+  assert.equal(status, 1);
+  assert.doesNotMatch(err, /Warning/);
+});

@@ -49,10 +49,11 @@ quordctl export shop/ | quordctl import - --prefix staging/shop/`,
       throw new Exit(EXIT.invalidInput, 'the name "" needs a prefix');
     const client = await ctl.connect(undefined, { isQuiet: true });
     const query = { folder, entries, prunes: flags.prune };
-    for (const warning of await overlapWarnings(reader(ctl, client), query))
-      ctl.err(`Warning: ${warning}\n`);
     const store = flags["in-parts"] ? importInParts : importAtOnce;
     await store(ctl, client, query, { isDryRun: flags["dry-run"] });
+    // This ignores errors. Before the import, it would double the wait for a cluster that is down.
+    for (const warning of await overlapWarnings(reader(ctl, client), query))
+      ctl.err(`Warning: ${warning}\n`);
   },
 });
 
