@@ -29,8 +29,8 @@ export async function overlapWarnings(read: Read, query: ImportQuery): Promise<s
   if (stale.length === 0) return refusal ? [`${refusal}: remove one of them, ${KEEP_WHOLE}`] : [];
   const keys = someOf(stale.map(({ name }) => quoteBytes(concatBytes([folder, name]))));
   const warning =
-    `the file's settings or lists are also in other keys, which stay: ${keys}; ` +
-    `delete those, as --prune does, ${KEEP_WHOLE}`;
+    `as properties or variables, the file's settings are also in other keys, which stay: ${keys}; ` +
+    `if a program reads them so, delete those, as --prune does, ${KEEP_WHOLE}`;
   return refusal ? [refusal, warning] : [warning];
 }
 
