@@ -63,7 +63,7 @@ export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
           <Editor text={text} language={language} onChange={setText} onSave={create.run} />
         </div>
       </div>
-      {text !== "" && <SyntaxVerdict keyBytes={key} value={value} language={language} />}
+      {text !== "" && <SyntaxVerdict keyBytes={key} value={value} language={language} isTyped />}
       {target.isReady && text !== "" && (
         <>
           {!create.problem && <WriteVerdict keyBytes={key} value={value} isTyped />}
