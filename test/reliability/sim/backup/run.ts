@@ -24,10 +24,14 @@ export interface Result {
 /** Runs one seed. It draws up to four kinds of fault, unless it is given some. */
 export async function simulate(seed: number, faults?: readonly Fault[]): Promise<Result> {
   const run = new Run(seed, faults);
+  // A restore and `verify` distrust times that lie in the future by their machine's clock.
+  const { now } = Date;
+  Date.now = () => run.world.dateMs;
   const violation = await run.play().then(
     () => undefined,
     (error: Error) => (error instanceof Violation ? error.message : error.stack),
   );
+  Date.now = now;
   return { faults: run.faults, violation, restores: run.judge.restores, lines: run.world.lines };
 }
 

@@ -85,11 +85,12 @@ export class Verifier {
     return undefined;
   }
 
-  #checkGaps({ id, gaps }: Timeline, stored: ReadonlySet<Moment>): void {
+  #checkGaps({ id, gaps, lastIndex }: Timeline, stored: ReadonlySet<Moment>): void {
     const { world, retentionMs } = this.#env;
     for (const { after, until } of gaps) {
       const lost = [...stored].find(({ index, trueMs }) => {
-        const isWithin = index > after.lastIndex && index < (until?.index ?? Infinity);
+        // No name shows the loss of entries after the last object, with or without a gap before it.
+        const isWithin = index > after.lastIndex && index < (until?.index ?? lastIndex + 1);
         return isWithin && trueMs > world.nowMs - retentionMs + SLACK_MS;
       });
       if (lost === undefined) continue;

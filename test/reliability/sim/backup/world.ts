@@ -19,8 +19,13 @@ export class World {
     this.random = new Prng(seed);
   }
 
+  /** What a correct clock shows. */
+  get dateMs(): number {
+    return EPOCH_MS + this.nowMs;
+  }
+
   clock(of: keyof World["errorsMs"]): number {
-    return EPOCH_MS + this.nowMs + this.errorsMs[of];
+    return this.dateMs + this.errorsMs[of];
   }
 
   between(least: number, most: number): number {
