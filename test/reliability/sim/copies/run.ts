@@ -165,6 +165,12 @@ class CopiesRun {
     await clock.sleep(SETTLE_MS);
     if (machines.some(({ life }) => life?.member?.isOutvoted))
       await clock.sleep(Math.min(settings.compactHashCheckMs, ALARM_MS) + ALARM_MS);
+    // A member serves only when its name is published. If that proposal was lost, the next one
+    // comes after a request's timeout.
+    const isStarting = ({ name, host, life }: Machine): boolean =>
+      life !== undefined && host === undefined && !this.stopped.has(name);
+    for (const until = clock.now + JOIN_MS; machines.some(isStarting) && clock.now < until; )
+      await clock.sleep(ELECTION_MS);
     const leaders = clients.storedAt(this.#cluster.leader!);
     for (const machine of machines) {
       const violation = await this.#judge(machine, leaders);
