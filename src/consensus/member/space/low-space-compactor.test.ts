@@ -147,3 +147,16 @@ roomyTest("keys that fill a follower cost no history, and get a warning", async 
   const counts = [COMPACTED, STAYS].map((message) => cluster.leader.logged(message).length);
   assert.deepEqual(counts, [0, 1]);
 });
+
+testWith({ flags: ["--quota-backend-bytes=393216", FLAG] })(
+  "under a tiny quota, the gaps that a defragmentation leaves do not keep the alarm",
+  async (cluster) => {
+    const { leader, sleep } = cluster;
+    const value = new Uint8Array(16 * 1024);
+    const putNext = (i: number) => leader.outcome(RPC.KV.Put, { key: textToBytes(`k${i}`), value });
+    for (let i = 0; (await putNext(i)) === "ok"; i++) await sleep(200);
+    await leader.call(RPC.KV.DeleteRange, prefixRange(textToBytes("k")));
+    await sleep(10_000);
+    assert.equal(isAlarmed(cluster), false);
+  },
+);

@@ -126,10 +126,19 @@ export class LowSpaceCompactor {
     if (space.fullPeers.length === 0) this.#peerAlarm = undefined;
     else this.#peerAlarm ??= { fullBytes: space.inUseBytes, checks: 0 };
     if (state() !== "leading") return;
-    const bytes = bytesToCompact(space, historyBytes, addedBytes);
+    const bytes = bytesToCompact(this.#withGaps(), historyBytes, addedBytes);
     if (bytes === 0) await this.#checkPeers();
     else if (bytes === "inVain" || this.#isExhausted) this.#warn();
     else await this.#compact(bytes);
+  }
+
+  /** Gaps that a defragmentation has left count as in use, if they keep the alarm raised. */
+  #withGaps(): Space {
+    const { space } = this.#options;
+    const { quotaBytes, roomBytes, isShort, isAlarmed } = space;
+    const inUseBytes = space.inUseBytes + this.#unusableBytes;
+    if (inUseBytes < BACK_SHARE * quotaBytes) return space;
+    return { quotaBytes, inUseBytes, roomBytes, isShort, isAlarmed };
   }
 
   get #isExhausted(): boolean {

@@ -74,10 +74,7 @@ export class FullQuota {
     const isFull = async (): Promise<boolean> =>
       this.#wasFull || (await this.#put(undefined)) === "noSpace";
     await insist(cluster, "the quota refuses no write", isFull);
-    const remedy = remedyOf(cluster.plan);
-    await insist(cluster, "the alarm NOSPACE stays", () =>
-      this.#free(remedy === "compact" && this.#isFullOfGaps ? "disarm" : remedy),
-    );
+    await insist(cluster, "the alarm NOSPACE stays", () => this.#free(remedyOf(cluster.plan)));
     const hasRoom = (): boolean =>
       cluster.members.every(({ host }) => {
         const state = host?.member?.state;
@@ -86,20 +83,6 @@ export class FullQuota {
       });
     const isFreed = async (): Promise<boolean> => (await this.#free("none")) && hasRoom();
     await insist(cluster, "deletion, compaction and defragmentation free no space", isFreed);
-  }
-
-  /**
-   * Whether a member is at the limit of small quotas in docs/reference/times.md: it has compacted
-   * to 85 %, and the few pages that a defragmentation may leave keep its file above 90 %.
-   */
-  get #isFullOfGaps(): boolean {
-    return this.#cluster.members.some(({ host }) => {
-      if (host?.member === undefined) return false;
-      const { db, state } = host.member;
-      const { usedBytes, bytesMax } = state.quota;
-      const isDefragmented = usedBytes - db.inUseBytes <= usedBytes / 32 + 16 * db.pageSize;
-      return isDefragmented && db.inUseBytes <= 0.85 * bytesMax && usedBytes >= 0.9 * bytesMax;
-    });
   }
 
   async #admit(): Promise<User | undefined> {
