@@ -1,7 +1,7 @@
 /** How much of its one thread a member needs for the largest cluster that Kubernetes supports. */
 import { cpuSeconds } from "../../test/lib/cpu.ts";
 import { prepareTraffic } from "../lib/traffic.ts";
-import { eventLoopSecondsOf } from "../lib/usage.ts";
+import { eventLoopSecondsOf, growthOf } from "../lib/usage.ts";
 import type { Measure } from "./compare.ts";
 
 /** The traffic has 20 pods on each node. */
@@ -16,8 +16,7 @@ export const eventLoop: Measure = async (kind, scale) => {
   const seconds = SECONDS * scale;
   /** Returns a function that tells the largest growth at any member, in percent of the run. */
   const largestShareOf = (counter: (pid: number) => number): (() => number) => {
-    const before = members.map(({ pid }) => counter(pid));
-    const growth = (): number[] => members.map(({ pid }, at) => counter(pid) - before[at]!);
+    const growth = growthOf(members, counter);
     return () => (100 * Math.max(...growth())) / seconds;
   };
   const loop = largestShareOf(eventLoopSecondsOf);

@@ -55,7 +55,11 @@ export function isWinOfRival({ metric, quord, rival }: Figure): boolean {
   return metric === "perSecond" ? rival > quord : rival < quord;
 }
 
-export function findFigure(result: Result, load: LoadName, metric: Metric): Figure | undefined {
+export function findFigure(
+  result: Pick<Result, "figures">,
+  load: LoadName,
+  metric: Metric,
+): Figure | undefined {
   return result.figures.find((one) => one.load === load && one.metric === metric);
 }
 

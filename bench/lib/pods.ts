@@ -18,6 +18,8 @@ export interface Pod {
   readonly pid: number;
   /** The URL for clients. */
   readonly url: string;
+  /** host:port of `/metrics`, without TLS. */
+  readonly metricsEndpoint: string;
   isLeader(): Promise<boolean>;
   /** Limits a member that has no limit yet. Returns false if the machine forbids that. */
   limitCpu(cores: number): boolean;
@@ -29,22 +31,26 @@ interface PodOptions {
   readonly pki?: Pki;
   /** Whether the members have limits of CPU and memory. By default they do. */
   readonly isLimited?: boolean;
+  /** How many replicas follow the three voters in the result. Only quord has them. */
+  readonly replicas?: number;
 }
 
 /** Starts three members. quord gets a members file and `--certs`, and etcd the same in its flags. */
 export async function startPods(
   program: "quord" | "etcd",
-  { pki = new Pki(), isLimited = true }: PodOptions = {},
+  { pki = new Pki(), isLimited = true, replicas = 0 }: PodOptions = {},
 ): Promise<Pod[]> {
   const root = freshDir();
   const chartFlags = ["--auto-disarm-nospace", ...(isLimited ? [MEMORY_LIMIT] : [])];
   pki.issue("tls");
   const places: { name: string; client: number; metrics: number }[] = [];
-  for (const name of ["m1", "m2", "m3"]) {
+  const replicaNames = Array.from({ length: replicas }, (_, at) => `r${at + 1}`);
+  for (const name of ["m1", "m2", "m3", ...replicaNames]) {
     places.push({ name, client: await freePortPair(), metrics: await freePort() });
   }
   const url = (port: number): string => `https://127.0.0.1:${port}`;
-  const list = places.map(({ name, client }) => `${name}=${url(client + 1)}`);
+  const roleOf = (name: string): string => (replicaNames.includes(name) ? " replica" : "");
+  const list = places.map(({ name, client }) => `${name}=${url(client + 1)}${roleOf(name)}`);
   writeFileSync(join(root, "members"), `${list.join("\n")}\n`);
   const tls = pki.serverFlags("tls");
   const shared = {
@@ -74,6 +80,7 @@ export async function startPods(
     return {
       pid: member.pid,
       url: url(client),
+      metricsEndpoint: `127.0.0.1:${metrics}`,
       async isLeader() {
         const response = await fetch(`http://127.0.0.1:${metrics}/metrics`);
         return /^etcd_server_is_leader 1$/m.test(await response.text());

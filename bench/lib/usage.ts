@@ -21,6 +21,15 @@ export function eventLoopSecondsOf(pid: number): number {
   return Number(nanoseconds) / 1e9;
 }
 
+/** Returns a function that tells how much a counter of each process has grown from now on. */
+export function growthOf(
+  processes: readonly { readonly pid: number }[],
+  counter: (pid: number) => number,
+): () => number[] {
+  const before = processes.map(({ pid }) => counter(pid));
+  return () => processes.map(({ pid }, at) => counter(pid) - before[at]!);
+}
+
 /** The highest resident memory that any one member has had. */
 export function peakMibOf({ nodes }: Cluster): number {
   return Math.max(...nodes.map(({ pid }) => memoryMib(pid).peak));

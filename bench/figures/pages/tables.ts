@@ -1,7 +1,14 @@
 /** The generated Markdown of docs/reference/benchmarks.md. */
 import { table } from "../../lib/report.ts";
 import { LOAD_LABELS, type LoadName, type Metric, METRIC_LABELS, METRICS } from "../labels.ts";
-import { type Figure, findFigure, isWinOfRival, type Result, type Results } from "../results.ts";
+import {
+  type Figure,
+  findFigure,
+  isWinOfRival,
+  type Result,
+  type Results,
+  type RivalName,
+} from "../results.ts";
 import { caption, COMMAND, number } from "./format.ts";
 import { type PartName, SECTIONS } from "./sections.ts";
 
@@ -18,7 +25,11 @@ export function allTables(results: Results): string {
 }
 
 export function partTable(part: PartName, result: Result): string {
-  const { figures, rival } = result;
+  const shown = figuresTable(result.figures, result.rival?.name);
+  return `${shown}\n\n\`${COMMAND} ${part}\`: ${caption(result, "en")}`;
+}
+
+export function figuresTable(figures: readonly Figure[], rival: RivalName | undefined): string {
   const metrics = METRICS.filter((metric) => figures.some((one) => one.metric === metric));
   const heads = metrics.map((metric) => {
     const { name, unit } = METRIC_LABELS[metric];
@@ -26,11 +37,11 @@ export function partTable(part: PartName, result: Result): string {
   });
   const row = (load: LoadName): string[] => [
     LOAD_LABELS[load],
-    ...metrics.map((metric) => cell(findFigure(result, load, metric))),
+    ...metrics.map((metric) => cell(findFigure({ figures }, load, metric))),
   ];
   const rows = loadsOf(figures).map(row);
-  const corner = rival ? `quord / ${rival.name}` : "quord";
-  return `${table([corner, ...heads], rows)}\n\n\`${COMMAND} ${part}\`: ${caption(result, "en")}`;
+  const corner = rival ? `quord / ${rival}` : "quord";
+  return table([corner, ...heads], rows);
 }
 
 function cell(figure: Figure | undefined): string {
