@@ -1,4 +1,6 @@
 /** How each part of the published figures is measured. `pages/sections.ts` says it in words. */
+import { reporters } from "../followers/reporters.ts";
+import { followers } from "../followers/ways.ts";
 import { emptyMember, firstStart, idleMembers } from "./at-rest.ts";
 import {
   alone,
@@ -65,6 +67,8 @@ export const PARTS: Readonly<Record<PartName, Part>> = {
   ),
   "large-puts": besideEtcd(largePuts),
   watchers: besideEtcd(manyWatchers),
+  followers: besideEtcd(followers),
+  reporters: besideEtcd(reporters),
   consul: besideConsul(keysOfQuord, keysOfConsul),
   dns: besideConsul(dnsOfQuord, dnsOfConsul),
   "slow-reads": once(alone(slowReads)),

@@ -148,6 +148,7 @@ export const BENCHMARKS: Groups = {
     ["everyday", "everyday/main.ts", 16, "root, etcd", "light load, one client, cheap disks"],
     ["cold-start", "cold-start.ts", 3, "root, etcd", "a used store starts after a reboot"],
     ["long-reads", "long-reads.ts", 3, "etcd", "watchers catch up, a streamed list, a restart"],
+    ["followers", "followers/main.ts", 7, "etcd, openssl", "1,000 machines follow a file"],
     ["storage", "storage.ts", 5, "etcd", "a file that shrinks, big values, restarts"],
     ["dns", "dns/main.ts", 4, "etcd, root, dnsperf, micromamba", "beside Consul and CoreDNS"],
     ["client", "client.ts", 3, "etcd", "CPU time of quord/client beside etcd3"],
