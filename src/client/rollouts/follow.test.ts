@@ -82,6 +82,17 @@ test("machines of one name count separately, and too few are no success", async 
   assert.deepEqual({ isComplete, machines }, { isComplete: false, machines: 1 });
 });
 
+test("nobody asks for the lease of a machine that is behind", async (t) => {
+  const { fixture, client, machine, follow, arrives } = await start(t);
+  await machine("m1").catchUp();
+  await arrives();
+  await client.put("shop/a", "2");
+  const { mock } = t.mock.method(fixture.rpc, "call");
+  await follow("shop", { waitMs: 500 });
+  const asked = mock.calls.filter((call) => call.arguments[0] === lease.timeToLive);
+  assert.equal(asked.length, 0);
+});
+
 test("a report that a restore brings back does not count while its machine is silent", async (t) => {
   const { server, client, machine, listed, arrives } = await start(t);
   const { reporter, catchUp } = machine("m1");

@@ -111,8 +111,9 @@ class Reader {
     const { rows, revision, reportedAt, warnings } = await readRows(this.#read, name);
     if (this.#failure !== undefined) throw this.#failure;
     if (evidence !== undefined) evidence.revision ??= revision;
-    const isReported = reportedAt.size >= min && rows.every(({ state }) => state === "current");
-    const silent = await this.#silent(reportedAt, evidence, { isReported });
+    const late = new Set(rows.filter(({ state }) => state !== "current").map(({ lease }) => lease));
+    const isReported = reportedAt.size >= min && late.size === 0;
+    const silent = await this.#silent(reportedAt, evidence, { isReported, late });
     const shown = rows.map((row) => (isReported && silent.has(row.lease) ? asSilent(row) : row));
     const rollout = {
       isComplete: isReported && silent.size === 0,
@@ -127,7 +128,7 @@ class Reader {
   async #silent(
     reportedAt: ReadonlyMap<string, number>,
     evidence: Evidence | undefined,
-    { isReported }: { readonly isReported: boolean },
+    { isReported, late }: { readonly isReported: boolean; readonly late: ReadonlySet<string> },
   ): Promise<Set<string>> {
     const all = [...reportedAt.keys()];
     if (evidence === undefined) return new Set(all);
@@ -135,9 +136,11 @@ class Reader {
     const wasSeen = (id: string): boolean =>
       reportedAt.get(id)! > revision! || renewals.of(id)?.hasRisen === true;
     const unseen = all.filter((id) => !wasSeen(id));
+    // A machine that is not current will show itself by its next report.
+    const awaited = unseen.filter((id) => !late.has(id));
     // A renewal counts from the next reading on. A machine that returns after a restore renews
     // first, and then corrects its report. Only the claim needs to ask for those that were seen.
-    await renewals.sample(isReported && unseen.length === 0 ? all : unseen, this.#limits);
+    await renewals.sample(isReported && unseen.length === 0 ? all : awaited, this.#limits);
     if (evidence !== this.#evidence) return new Set(all);
     return new Set([...unseen, ...all.filter((id) => renewals.of(id)?.isOverdue)]);
   }
