@@ -61,6 +61,7 @@ export const LOAD_LABELS = {
   "lost-upstream": "the voter behind a proxy is killed",
   "one-change": "one change",
   "many-changes": "a burst of 100 changes",
+  "no-change": "`rollout` without a change",
   renewals: "only renewals",
 
   create: "create",

@@ -6,11 +6,12 @@ import { cpuSeconds } from "../../test/lib/cpu.ts";
 import { run } from "../../test/lib/processes.ts";
 import type { Measure } from "../figures/compare.ts";
 import type { Values } from "../figures/results.ts";
-import { growthOf } from "../lib/usage.ts";
+import { growthOf, secondsOf } from "../lib/usage.ts";
 import { Machines, machinesAt } from "./machines.ts";
 import { ReportWrites } from "./report-writes.ts";
 import { KEY, Store } from "./store.ts";
 
+/** A multiple of the time between two renewals. */
 const IDLE_SECONDS = 4;
 const BURST = 100;
 /** A reporter pauses for 1.5 s after a write. A needless second one would come within this time. */
@@ -22,11 +23,12 @@ export const reporters: Measure = async (kind, scale) => {
   await using store = await Store.start(kind);
   const urls = store.voters.map(({ url }) => url);
   await using _ = await Machines.start({ count, urls, tls: store.tls, key: KEY, reports: true });
-  await rollout(store, count);
+  const seconds = await secondsOf(() => rollout(store, count));
   const renewals = await idle(store);
   const one = await deploy(store, count, 1);
   assert.ok(one.writesEach! <= 1, `${kind}: one change cost a reporter ${one.writesEach} writes`);
-  return { "one-change": one, "many-changes": await deploy(store, count, BURST), renewals };
+  const many = await deploy(store, count, BURST);
+  return { "one-change": one, "many-changes": many, "no-change": { seconds }, renewals };
 };
 
 async function idle({ voters }: Store): Promise<Values> {

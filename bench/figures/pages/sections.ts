@@ -100,7 +100,8 @@ load generator sends 4,000 puts of 32 KiB and 200 of 1 MB. The CPU time is that 
     text: `1,000 clients follow one key of 4 KiB with the agent's code, on three voters. Each has
 one connection with mutual TLS and ECDSA, and all use the same server. Authentication is off. A time
 lasts until the last client has the new value. The clients share one process, so it includes their
-work, which real machines would do in parallel. The CPU times leave that out.
+work, which real machines would do in parallel. The CPU times are the servers', and include
+their heartbeats meanwhile.
 
 After a \`kill -9\` of their server, all clients connect to a second one of its kind, as behind a load
 balancer. They are back when they have a change that was put after the kill. The leader is never
@@ -110,7 +111,7 @@ killed. Each program runs with its own proxy, and etcd has no replicas.`,
     title: "Machines that report",
     text: `1,000 such clients are spread over the voters, and [report](rollouts.md) what they have.
 \`quordctl rollout --min 1000 --wait 120s\` starts after the last put, and a time lasts from the
-first put until that command ends. Between changes, each client renews its lease once a second.`,
+first put until that command ends. Between changes, each client only renews its lease.`,
   },
   startup: {
     title: "Startup",
