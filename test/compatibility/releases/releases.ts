@@ -15,6 +15,7 @@ export const VERSIONS = [
   // This build reports 1.1.0, and has most changes of 1.2.0.
   { commit: "677c4165", version: undefined },
   { commit: "45c30fc5", version: "1.2.0" },
+  { commit: "d4e0d00e", version: "1.2.1" },
 ] as const;
 
 export type Release = (typeof VERSIONS)[number]["commit"];
