@@ -11,7 +11,15 @@ export interface Listing {
   /** The passing instances. */
   readonly healthy: readonly Instance[];
   /** Includes the drains of addresses at which no instance is registered. */
-  readonly drains: readonly Drain[];
+  readonly drains: readonly ListedDrain[];
+}
+
+export interface ListedDrain extends Drain {
+  /**
+   * Whether the address has a record under `services/` all the same. An owner that ignores drains
+   * has written it, and consumers that read only that prefix send traffic there.
+   */
+  readonly isRegisteredAgain: boolean;
 }
 
 export const NOTHING: Listing = { instances: [], healthy: [], drains: [] };
@@ -69,20 +77,21 @@ export class Table {
 
   /** Builds the listing of a service. Several records with one address count as one instance. */
   listing(service: string): Listing {
-    const drains = new Map<string, Drain>();
+    const marks: Drain[] = [];
     const byAddress = new Map<string, Instance>();
     for (const row of this.#rows.get(service)?.values() ?? []) {
-      if (!("health" in row)) drains.set(row.address, row);
+      if (!("health" in row)) marks.push(row);
       else if (byAddress.get(row.address)?.health !== "passing") byAddress.set(row.address, row);
     }
-    for (const { address, reason } of drains.values()) {
+    const drains = sorted(marks).map(({ address, reason, since }): ListedDrain => {
       const instance = byAddress.get(address);
       if (instance) byAddress.set(address, { ...instance, health: "drained", reason });
-    }
+      return { service, address, reason, since, isRegisteredAgain: instance?.health === "passing" };
+    });
     const instances = sorted(byAddress.values());
     const passing = instances.filter(({ health }) => health === "passing");
     const healthy = passing.length === instances.length ? instances : passing;
-    return { instances, healthy, drains: sorted(drains.values()) };
+    return { instances, healthy, drains };
   }
 
   #decode(key: string, parts: KeyParts, value: Uint8Array): Instance | Drain | undefined {

@@ -160,6 +160,20 @@ test("a drained instance shows its failing check, and stays as absent when it ha
   assert.deepEqual(await shown(), ["absent", "repair", undefined]);
 });
 
+test("a drained instance shows that it has registered again", async () => {
+  const publish = () => put(Buffer.from("services/again/7001"), '{"Addr":"h:1"}', 0n);
+  const shown = async () => {
+    const { health, isRegisteredAgain } = (await showService(ask("name=again"))).instances
+      .items[0]!;
+    return [health, isRegisteredAgain];
+  };
+  await publish();
+  await drainInstance(ask({ service: "again", address: "h:1" }));
+  assert.deepEqual(await shown(), ["drained", false]);
+  await publish();
+  assert.deepEqual(await shown(), ["drained", true]);
+});
+
 test("a record whose key is not UTF-8 is back under that key after a drain", async () => {
   const key = Buffer.concat([Buffer.from("services/odd/"), Buffer.of(0xff)]);
   await put(key, '{"Addr":"h:1"}', 0n);

@@ -51,6 +51,8 @@ export interface InstanceDetails {
   readonly failure?: string | undefined;
   /** Whether an operator has drained the instance. Its owner can also report it as drained. */
   readonly isMarked: boolean;
+  /** Whether its owner has ignored that drain, so that some consumers send traffic to it. */
+  readonly isRegisteredAgain: boolean;
   /** When the instance got or lost its traffic, or was drained. */
   readonly sinceMs: number;
   /** The revision that created the record; 0 for an absent instance. */

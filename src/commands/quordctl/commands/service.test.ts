@@ -83,6 +83,23 @@ describe("quordctl service", { concurrency: true }, () => {
     assert.match(String((await ctl("drain api a:2 --force")).out), /^a:2 {2}absent /);
   });
 
+  test("show says that a drained instance has registered again, until the next drain", async (t) => {
+    const { fixture, ctl } = await withCtl(t);
+    // Go programs choose any text for the end of the key.
+    const publish = () => fixture.client.put("services/api/7001", '{"Addr":"a:1"}');
+    const shown = async (format: string) => String((await ctl(`show api -w ${format}`)).out);
+    const isAgain = async () => JSON.parse(await shown("json")).instances[0].isRegisteredAgain;
+    await publish();
+    await ctl("drain api a:1");
+    assert.equal(await isAgain(), false);
+    await publish();
+    assert.equal(await isAgain(), true);
+    for (const format of ["simple", "table"])
+      assert.match(await shown(format), /drained, but registered again: it gets traffic/);
+    await ctl("drain api a:1");
+    assert.match(await shown("simple"), /^a:1 {2}drained {2}\(drained at/);
+  });
+
   test("run keeps a program registered, and passes on input, signals and status", async (t) => {
     const { fixture, ctl, run } = await withCtl(t);
     const script = 'trap "exit 7" TERM; read word; echo "$word"; while :; do sleep 0.1; done';

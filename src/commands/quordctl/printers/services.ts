@@ -49,9 +49,11 @@ export function instancesView(listing: Listing): AnswerView {
   };
 }
 
-function cellsOf({ address, health, tags, metadata, reason, drainedSince }: Row): string[] {
+function cellsOf(row: Row): string[] {
+  const { address, health, tags, metadata, reason, drainedSince, isRegisteredAgain } = row;
   const fields = Object.entries(metadata).map(([name, value]) => `${name}=${value}`);
   const why = [drainedSince && `drained at ${drainedSince}`, reason].filter(Boolean).join(": ");
-  const cells = [address, health, tags.join(","), fields.join(" "), why];
+  const state = isRegisteredAgain ? `${health}, but registered again: it gets traffic` : health;
+  const cells = [address, state, tags.join(","), fields.join(" "), why];
   return cells.map((cell) => readableText(cell).replaceAll("\t", " "));
 }

@@ -153,6 +153,13 @@ function Instance({ instance, onChoose }: Chooser & { instance: InstanceDetails 
       {health !== "failing" && reason !== "" && (
         <Reason tone="warning" title="Drain" text={reason} />
       )}
+      {instance.isRegisteredAgain && (
+        <Reason
+          tone="danger"
+          title="Traffic"
+          text="It has registered again, so consumers that know nothing of drains still call it."
+        />
+      )}
       {failure !== undefined && (
         <Reason tone="danger" title="Check" text={failure || "it fails, too"} />
       )}

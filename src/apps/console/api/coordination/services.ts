@@ -142,6 +142,7 @@ function detailsOf(row: Row, record: StoredRecord | undefined, createdMs: number
     reason,
     failure: health === "drained" && record?.verdict === "failing" ? record.reason : undefined,
     isMarked: row.drainedSince !== undefined,
+    isRegisteredAgain: row.isRegisteredAgain === true,
     sinceMs: Date.parse(drainedSince) || createdMs,
     sinceRevision: createRevision,
     lease: lease === 0n ? undefined : lease.toString(16),
