@@ -7,7 +7,9 @@ const server = createServer((_, response) => response.end(`hello from ${name}`))
 await once(server.listen(0, "127.0.0.1"), "listening");
 
 const client = connect({ endpoints: ["127.0.0.1:2379"] });
-await register(client, "greeter", `127.0.0.1:${server.address().port}`, {
+// Others dial this address, so `register` refuses 0.0.0.0.
+const { address, port } = server.address();
+await register(client, "greeter", `${address}:${port}`, {
   directory: true,
   ttl: 8,
   metadata: { name },

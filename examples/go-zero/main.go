@@ -2,12 +2,12 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/zeromicro/go-zero/core/conf"
@@ -21,10 +21,10 @@ type config struct {
 	Host      string `json:",default=127.0.0.1,env=GREETER_HOST"`
 	Port      int    `json:",default=8080,env=GREETER_PORT"`
 	Layer     string `json:",default=default,env=GREETER_LAYER"`
-	Endpoints string `json:",env=STORE_ENDPOINTS"`
-	CA        string `json:",env=STORE_CA"`
-	Cert      string `json:",env=STORE_CERT"`
-	Key       string `json:",env=STORE_KEY"`
+	Endpoints string `json:",default=http://127.0.0.1:2379,env=STORE_ENDPOINTS"`
+	CA        string `json:",optional,env=STORE_CA"`
+	Cert      string `json:",optional,env=STORE_CERT"`
+	Key       string `json:",optional,env=STORE_KEY"`
 	User      string `json:",optional,env=STORE_USER"`
 	Password  string `json:",optional,env=STORE_PASSWORD"`
 }
@@ -38,7 +38,9 @@ func main() {
 
 	// All subscribers and publishers with these endpoints share one client.
 	endpoints := strings.Split(c.Endpoints, ",")
-	logx.Must(discov.RegisterTLS(endpoints, c.Cert, c.Key, c.CA, false))
+	if c.CA != "" {
+		logx.Must(discov.RegisterTLS(endpoints, c.Cert, c.Key, c.CA, false))
+	}
 	discov.RegisterAccount(endpoints, c.User, c.Password)
 
 	settings, err := Follow(endpoints, "greeter")
@@ -62,13 +64,24 @@ func main() {
 		},
 	})
 
-	// The publisher registers again after a lost lease, and deregisters on SIGTERM and SIGINT.
-	self, err := json.Marshal(record{Addr: net.JoinHostPort(c.Host, strconv.Itoa(c.Port))})
+	server.StartWithOpts(func(httpServer *http.Server) {
+		// net/http calls this once it listens, so a port that is taken is never registered.
+		httpServer.BaseContext = func(listener net.Listener) context.Context {
+			address, err := Address(listener, c.Host, endpoints[0])
+			logx.Must(err)
+			publish(endpoints, address)
+			return context.Background()
+		}
+	})
+}
+
+// publish registers an address, also after a lost lease, and deregisters it on SIGTERM and SIGINT.
+func publish(endpoints []string, address string) {
+	self, err := json.Marshal(record{Addr: address})
 	logx.Must(err)
 	// Without an id, it adds a second record when its watch fails, and leaves the first one behind.
 	id := discov.WithId(rand.Int64())
 	logx.Must(discov.NewPublisher(endpoints, "services/greeter", string(self), id).KeepAlive())
-	server.Start()
 }
 
 // setting prefers the value in a layer to the default one.

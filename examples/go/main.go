@@ -55,8 +55,11 @@ func run() error {
 		})
 	})
 	host := cmp.Or(os.Getenv("GREETER_HOST"), "127.0.0.1")
-	address := net.JoinHostPort(host, cmp.Or(os.Getenv("GREETER_PORT"), "8080"))
-	listener, err := net.Listen("tcp", address)
+	listener, err := net.Listen("tcp", net.JoinHostPort(host, cmp.Or(os.Getenv("GREETER_PORT"), "8080")))
+	if err != nil {
+		return err
+	}
+	address, err := Address(listener, host, client.Endpoints()[0])
 	if err != nil {
 		return err
 	}
@@ -74,6 +77,7 @@ func run() error {
 }
 
 func connect() (*clientv3.Client, error) {
+	// Only https:// endpoints use this.
 	tlsConfig, err := transport.TLSInfo{
 		TrustedCAFile: os.Getenv("STORE_CA"),
 		CertFile:      os.Getenv("STORE_CERT"),
@@ -83,7 +87,7 @@ func connect() (*clientv3.Client, error) {
 		return nil, err
 	}
 	return clientv3.New(clientv3.Config{
-		Endpoints:   strings.Split(os.Getenv("STORE_ENDPOINTS"), ","),
+		Endpoints:   strings.Split(cmp.Or(os.Getenv("STORE_ENDPOINTS"), "http://127.0.0.1:2379"), ","),
 		TLS:         tlsConfig,
 		Username:    os.Getenv("STORE_USER"),
 		Password:    os.Getenv("STORE_PASSWORD"),

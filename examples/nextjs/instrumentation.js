@@ -3,6 +3,8 @@ export async function register() {
   if (process.env.NEXT_RUNTIME === "nodejs") {
     const quord = await import("quord/client");
     const { client } = await import("./lib/quord.js");
-    await quord.register(client, "shop", "127.0.0.1:3000", { directory: true });
+    // Next.js has set PORT to the port on which it listens. It does not tell its host.
+    const address = `${process.env.SHOP_HOST ?? "127.0.0.1"}:${process.env.PORT}`;
+    await quord.register(client, "shop", address, { directory: true });
   }
 }

@@ -6,6 +6,7 @@ import json
 import logging
 import os
 import signal
+import socket
 import ssl
 import sys
 import threading
@@ -13,17 +14,19 @@ import time
 from contextlib import suppress
 from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from urllib.parse import quote
+from urllib.parse import quote, urlsplit
 from urllib.request import Request, urlopen
 
-ENDPOINTS = os.environ["STORE_ENDPOINTS"].split(",")
+ENDPOINTS = os.environ.get("STORE_ENDPOINTS", "http://127.0.0.1:2379").split(",")
 HOST = os.environ.get("GREETER_HOST", "127.0.0.1")
 PORT = int(os.environ.get("GREETER_PORT", "8080"))
 LAYER = os.environ.get("GREETER_LAYER", "default")
 TTL_SECONDS = 10
 
-TLS = ssl.create_default_context(cafile=os.environ["STORE_CA"])
-TLS.load_cert_chain(os.environ["STORE_CERT"], os.environ["STORE_KEY"])
+# Only https:// endpoints use this.
+TLS = ssl.create_default_context(cafile=os.environ.get("STORE_CA"))
+if os.environ.get("STORE_CERT"):
+    TLS.load_cert_chain(os.environ["STORE_CERT"], os.environ["STORE_KEY"])
 
 
 def request(method, url, timeout):
@@ -93,6 +96,18 @@ class PrefixCopy:
                 self._ready.set()
 
 
+def address_of(server):
+    """Where others reach a server that listens. For port 0, the system has chosen the port."""
+    host, port = server.server_address
+    if host != "0.0.0.0":
+        return f"{HOST}:{port}"
+    # Nobody can dial 0.0.0.0, so it becomes the address from which this machine reaches a member.
+    # Connecting a UDP socket only looks up the route, whatever the port. Nothing is sent.
+    with socket.socket(type=socket.SOCK_DGRAM) as probe:
+        probe.connect((urlsplit(ENDPOINTS[0]).hostname, 2379))
+        return f"{probe.getsockname()[0]}:{port}"
+
+
 def stay_registered(service, address):
     """Keeps an address in the registry until the program exits, and then removes it."""
     path = f"/v1/services/{service}/{address}"
@@ -143,7 +158,8 @@ def main():
 
     server = ThreadingHTTPServer((HOST, PORT), Greeter)
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    stay_registered("greeter", f"{HOST}:{PORT}")
+    # The main thread does nothing but renew. Start each job in a thread of its own, before this.
+    stay_registered("greeter", address_of(server))
 
 
 if __name__ == "__main__":

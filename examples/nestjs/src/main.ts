@@ -18,6 +18,9 @@ class AppModule {}
 
 const app = await NestFactory.create(AppModule, { logger: ["error", "warn"] });
 app.enableShutdownHooks();
-await app.listen(3000, "127.0.0.1");
-await register(app.get<Client>(CLIENT), "shop", "127.0.0.1:3000", { directory: true });
+// Others dial this host, so `register` refuses 0.0.0.0. For port 0, the system chooses the port.
+const host = process.env.SHOP_HOST ?? "127.0.0.1";
+await app.listen(process.env.PORT ?? 3000, host);
+const { port } = app.getHttpServer().address();
+await register(app.get<Client>(CLIENT), "shop", `${host}:${port}`, { directory: true });
 console.log("registered");

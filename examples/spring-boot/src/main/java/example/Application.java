@@ -20,7 +20,7 @@ import org.springframework.util.StringUtils;
 /** A service that follows its settings, registers itself, and finds its other instances. */
 @SpringBootApplication
 @EnableConfigurationProperties(Application.Store.class)
-@EnableScheduling
+@EnableScheduling // For your own jobs. Registration and PrefixCopy do not share their thread.
 public class Application {
   @ConfigurationProperties("store")
   record Store(List<URI> endpoints, String user, String password) {}
@@ -31,12 +31,8 @@ public class Application {
 
   @Bean
   Client client(Store store, SslBundles bundles) throws SSLException {
-    var managers = bundles.getBundle("store").getManagers();
     var builder = Client.builder()
         .endpoints(store.endpoints())
-        .sslContext(tls -> tls
-            .trustManager(managers.getTrustManagerFactory())
-            .keyManager(managers.getKeyManagerFactory()))
         // Pings move the client away from a member that hangs.
         .keepaliveTime(Duration.ofSeconds(10))
         .keepaliveTimeout(Duration.ofSeconds(5))
@@ -44,6 +40,12 @@ public class Application {
         .keepaliveWithoutCalls(false)
         // Otherwise calls pile up during an outage, and are all sent after it.
         .waitForReady(false);
+    if (store.endpoints().stream().anyMatch(url -> "https".equals(url.getScheme()))) {
+      var managers = bundles.getBundle("store").getManagers();
+      builder.sslContext(tls -> tls
+          .trustManager(managers.getTrustManagerFactory())
+          .keyManager(managers.getKeyManagerFactory()));
+    }
     if (StringUtils.hasLength(store.user())) {
       builder.user(ByteSequence.from(store.user(), UTF_8));
       builder.password(ByteSequence.from(store.password(), UTF_8));

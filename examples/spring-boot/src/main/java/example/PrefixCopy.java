@@ -96,7 +96,10 @@ class PrefixCopy {
     }
   }
 
-  /** Replaces the whole map, so that no reader sees half of a transaction. */
+  /**
+   * Replaces the whole map, so that no reader sees half of a transaction. This runs on jetcd's
+   * thread, which also carries the renewals, so give slow work to another one.
+   */
   private void apply(WatchResponse response) {
     var next = new HashMap<>(keys);
     for (var event : response.getEvents()) {
