@@ -1,6 +1,6 @@
 /** Members that serve only TLS and demand client certificates, as in the guide to a cluster. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { KV, Maintenance } from "../../lib/api.ts";
@@ -49,6 +49,14 @@ export class SecureMember {
     await this.daemon?.stop("SIGKILL");
     this.daemon = undefined;
   }
+
+  /** Replaces the data of a member that does not run. `peers` is the flag `--initial-cluster`. */
+  async restore(snapshot: string, peers: string): Promise<void> {
+    rmSync(this.#dir, { recursive: true });
+    const own = [`--name=${this.name}`, `--initial-advertise-peer-urls=${this.peerUrl}`];
+    const flags = [...own, `--data-dir=${this.#dir}`, peers];
+    await outputOf(utlProgram("quord"), ["snapshot", "restore", snapshot, ...flags]);
+  }
 }
 
 export class SecureCluster {
@@ -64,8 +72,7 @@ export class SecureCluster {
     for (const name of names) {
       cluster.members.push(new SecureMember(name, await freePorts(3), cluster.tls("root")));
     }
-    const peers = cluster.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`);
-    cluster.#flags.push(`--initial-cluster=${peers.join(",")}`, ...flags);
+    cluster.#flags.push(cluster.#peersFlag(), ...flags);
     await cluster.startAll();
     return cluster;
   }
@@ -122,6 +129,19 @@ export class SecureCluster {
     await this.ctl("compact", "--physical", String(await this.put("unrelated", "2")));
   }
 
+  /** Saves a snapshot of the leader. */
+  async save(file: string): Promise<void> {
+    const flags = [`--certs=${this.certs}`, `--endpoints=${(await this.leader()).clientUrl}`];
+    await outputOf(ctlProgram("quord"), [...flags, "--dial-timeout=1m", "snapshot", "save", file]);
+  }
+
+  /** Starts all members again from a snapshot, with the same ids, and its revisions. */
+  async restore(snapshot: string): Promise<void> {
+    await this.killAll();
+    for (const member of this.members) await member.restore(snapshot, this.#peersFlag());
+    await this.startAll();
+  }
+
   leader(): Promise<SecureMember> {
     return eventually(async () => {
       for (const member of this.#running()) {
@@ -152,6 +172,11 @@ export class SecureCluster {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.killAll();
     for (const { root } of this.members) root.close();
+  }
+
+  #peersFlag(): string {
+    const peers = this.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`);
+    return `--initial-cluster=${peers.join(",")}`;
   }
 
   #running(): SecureMember[] {

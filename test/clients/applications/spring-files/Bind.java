@@ -1,11 +1,11 @@
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.springframework.boot.context.config.ConfigDataEnvironmentPostProcessor;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
@@ -23,8 +23,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Shows what Spring Boot binds. The first argument is a JSON file with a list of environments. The
- * second gets a list with the values of each, or with a text if Spring refuses it. Placeholders stay
- * as they are, since some are random.
+ * second gets a line of JSON for each: its values in the order in which Spring fills a map, or a text
+ * if Spring refuses it. Placeholders stay as they are, since some are random.
  */
 public class Bind {
   public static void main(String[] files) throws Exception {
@@ -38,7 +38,7 @@ public class Bind {
         results.add(error + ", caused by " + error.getCause());
       }
     }
-    Files.writeString(Path.of(files[1]), json.writeValueAsString(results));
+    Files.write(Path.of(files[1]), results.stream().map(json::writeValueAsString).toList());
   }
 
   /** Runs the two steps in which a starting program loads its settings. */
@@ -57,7 +57,7 @@ public class Bind {
     var names = new LinkedHashSet<ConfigurationPropertyName>();
     for (var source : sources) ((IterableConfigurationPropertySource) source).forEach(names::add);
     var binder = new Binder(sources);
-    var bound = new TreeMap<String, Object>();
+    var bound = new LinkedHashMap<String, Object>();
     var done = new LinkedHashSet<ConfigurationPropertyName>();
     for (var name : names) {
       var root = listOf(name, names);

@@ -1,26 +1,24 @@
 /**
  * Spring must bind the same values through quord as from a file: by `spring.config.import` with
- * TLS and a user, from `export`, and under `run`. One JVM binds them all, with the libraries of the
- * example.
+ * TLS and a user, from `export`, and under `run`.
  */
 import assert from "node:assert/strict";
 import { isUtf8 } from "node:buffer";
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { runCtl } from "../../../../src/commands/quordctl/testkit.ts";
-import { ROOT } from "../../../lib/binaries.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { freshFile } from "../../../lib/daemon.ts";
 import { findProgram } from "../../../lib/system-programs.ts";
-import { runJava } from "../java.ts";
-import { outputOf, SecureCluster } from "../secure-cluster.ts";
+import { SecureCluster } from "../secure-cluster.ts";
+import { bind, filesIn, profilesIn, type Variables } from "./bind.ts";
+import { keyStoreOptions } from "./guide.ts";
 
 const PASSWORD = "spring-secret";
 const SAMPLES = join(import.meta.dirname, "samples");
 const WAYS = ["spring.config.import", "export", "run"];
 
-type Variables = Readonly<Record<string, string>>;
 /** The values by their names, or the reason for which Spring has refused them. */
 type Bound = Readonly<Record<string, unknown>> | string;
 
@@ -46,29 +44,13 @@ export async function checkSpringFiles(folder?: string): Promise<void> {
   });
   const readings: Reading[] = [];
   for (const file of files) {
-    const text = readFileSync(file, "latin1");
-    // Spring would fetch the locations that such a file names.
-    if (/import\W*[:=[]/i.test(text)) {
-      say(`${basename(file)} is left out, since it imports other locations`);
-      continue;
-    }
-    for (const profile of profilesIn(text))
+    for (const profile of profilesIn(readFileSync(file, "latin1")))
       readings.push(await store(cluster, { file, profile, prefix: `files/${readings.length}/` }));
   }
   const environments = readings.flatMap((one) => [one.direct].concat(one.throughQuord));
-  judge(readings, await bind(cluster, environments));
-}
-
-function filesIn(folder: string): string[] {
-  const names = globSync("**/*.{yaml,yml,properties}", { cwd: folder }).toSorted();
-  assert.ok(names.length > 0, `${folder} has no YAML or .properties files`);
-  return names.map((name) => join(folder, name));
-}
-
-/** `default`, and the first profile of each condition. */
-function profilesIn(text: string): Set<string> {
-  const conditions = text.matchAll(/on-profile\W+(\w[\w-]*)/g);
-  return new Set(["default", ...Array.from(conditions, ([, profile]) => profile!)]);
+  // The certificate names no user, so only the password lets Spring read.
+  const results = await bind(environments, await keyStoreOptions(cluster, "nobody"));
+  judge(readings, results.map(parseBound));
 }
 
 async function store(
@@ -105,40 +87,11 @@ function copyOf(file: string): string {
   return freshFile("own.properties", text.replaceAll(/[\u0080-\uffff]/g, escape));
 }
 
-async function bind(cluster: SecureCluster, environments: readonly Variables[]): Promise<Bound[]> {
-  const results = freshFile("results.json", "");
-  await runJava(join(ROOT, "examples/spring-boot/pom.xml"), [
-    ...(await tlsOptions(cluster)),
-    join(import.meta.dirname, "Bind.java"),
-    freshFile("environments.json", JSON.stringify(environments)),
-    results,
-  ]);
-  // From YAML, Spring gets `1.10` as a number, so decimals are compared as numbers.
-  return JSON.parse(readFileSync(results, "utf8"), (_, value) =>
+/** From YAML, Spring gets `1.10` as a number, so decimals are compared as numbers. */
+function parseBound(line: string): Bound {
+  return JSON.parse(line, (_, value) =>
     typeof value === "string" && /^-?\d+\.\d+(?:E-?\d+)?$/.test(value) ? Number(value) : value,
   );
-}
-
-/** The certificate names no user, so only the password lets Spring read. */
-async function tlsOptions(cluster: SecureCluster): Promise<string[]> {
-  await cluster.issue("--client=nobody");
-  const keyStore = cluster.cert("java.p12");
-  const own = ["-in", cluster.cert("nobody.crt"), "-inkey", cluster.cert("nobody.key")];
-  await outputOf("openssl", [
-    "pkcs12",
-    "-export",
-    ...own,
-    "-out",
-    keyStore,
-    "-passout",
-    "pass:changeit",
-  ]);
-  const into = ["-keystore", keyStore, "-storepass", "changeit"];
-  await outputOf("keytool", ["-importcert", "-noprompt", "-file", cluster.cert("ca.crt"), ...into]);
-  return ["keyStore", "trustStore"].flatMap((kind) => [
-    `-Djavax.net.ssl.${kind}=${keyStore}`,
-    `-Djavax.net.ssl.${kind}Password=changeit`,
-  ]);
 }
 
 /** `results` has an item for each environment of `readings`, in their order. */
