@@ -119,6 +119,7 @@ export const SUITES: Groups = {
       "the console's views in Chromium",
     ],
     ["applications", "applications/main.ts", 12, "etcd, Debian, root", "Java, Go, Python, nginx"],
+    ["rollout", "rollout/main.ts", 4, "mvn, curl", "a file reaches Spring Boot through faults"],
     ["agent", "discovery/agent/main.ts", 7, "etcd, dig, prometheus", "kills, reloads, an outage"],
   ]),
   "Does it work as it is shipped?": table("test/packaging", [

@@ -1,0 +1,52 @@
+/** What the guide to Spring says about a refresh and an outage. */
+import assert from "node:assert/strict";
+import { type Deployment, fileWith } from "./deployment.ts";
+import type { Settings } from "./machine.ts";
+import type { Scenarios } from "./scenarios.ts";
+
+export const SPRING_SCENARIOS: Scenarios = {
+  "a refresh keeps the order of a map, and resets what is removed": async (deployment) => {
+    const rules = 'rules: { "[/staff/**]": members-only, "[/**]": open }';
+    const full = await settingsAfter(deployment, fileWith("full", "workers: 4", rules));
+    assert.deepEqual([full.workers, Object.keys(full.rules!)], [4, ["/staff/**", "/**"]]);
+    const bare = await settingsAfter(deployment, fileWith("bare"));
+    assert.deepEqual(bare, { greeting: "bare", workers: 0, rules: {} });
+  },
+
+  "a file that Spring cannot read or bind fails the reload": async (deployment) => {
+    for (const file of ["shop: [\n", fileWith("bad", "workers: many")]) {
+      await deployment.assertArrived(await deployment.deploy(fileWith("good")), "good");
+      await deployment.put(file);
+      const { stdout } = await deployment.assertHeldUp(deployment.machines, "failed");
+      assert.match(stdout, /\(reload: exit status 22\)/);
+      assert.equal((await deployment.machines[0]!.settings()).greeting, "good");
+    }
+    await deployment.assertArrived(await deployment.deploy(fileWith("mended")), "mended");
+  },
+
+  "a bean with @RefreshScope fails only at its next use": async (deployment) => {
+    await settingsAfter(deployment, fileWith("lazy", "limit: many"));
+    assert.equal((await deployment.machines[0]!.ask("/limit")).status, 500);
+  },
+
+  // The guide warns of this. If a newer Spring Cloud fails the scenario, the warning can go.
+  "a removed document stays in force, until a start, which needs no cluster": async (
+    deployment,
+  ) => {
+    const { cluster, machines } = deployment;
+    await settingsAfter(deployment, `${fileWith("first")}---\n${fileWith("second")}`);
+    assert.equal((await settingsAfter(deployment, fileWith("only"))).greeting, "second");
+    await cluster.killAll();
+    await Promise.all(machines.map((machine) => machine.startProgram()));
+    for (const machine of machines) assert.equal((await machine.settings()).greeting, "only");
+    await cluster.startAll();
+    await deployment.assertArrived(await deployment.follow(), "only");
+  },
+};
+
+/** Deploys a file, which must succeed, and returns what one of the programs has then. */
+async function settingsAfter(deployment: Deployment, file: string): Promise<Settings> {
+  const { code, stdout, stderr } = await deployment.deploy(file);
+  assert.equal(code, 0, `${stdout}${stderr}`);
+  return deployment.machines[0]!.settings();
+}
