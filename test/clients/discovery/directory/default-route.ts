@@ -62,7 +62,10 @@ const NETWORKS: readonly (readonly [string, string, string | undefined])[] = [
 function makeNetwork(commands: string): void {
   if (must("ip link").includes("a@b")) must("ip link del dev a");
   const links = "link add name a type veth peer name b; link set dev a up; link set dev b up";
-  for (const command of `${links}; ${commands}`.split("; ")) must(`ip ${command}`);
+  for (const command of `${links}; ${commands}`.split("; ")) {
+    // Otherwise an address of IPv6 is unusable until the kernel has got round to checking it.
+    must(`ip ${command}${/^addr add [\da-f]+:/.test(command) ? " nodad" : ""}`);
+  }
 }
 
 async function inEachProgram(address: string): Promise<void> {
