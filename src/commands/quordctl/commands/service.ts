@@ -57,8 +57,9 @@ Consumers drop the instance at once. It stays drained whatever its checks say,
 and also when its owner starts again. An address such as :8080 gets this
 machine's address on its default route.
 
-A program that knows nothing of drains, such as go-zero's publisher, may register
-again, and then gets traffic from Go's resolver. "service show" says so.`,
+A program that knows nothing of drains, such as go-zero's publisher, may
+register again, and then gets traffic from Go's resolver. "service show"
+says so.`,
   example: `
 quordctl service drain api 10.0.0.7:80 --reason='new disk' --force
 quordctl service drain api 10.0.0.7:80 --undo`,
