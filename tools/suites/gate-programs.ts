@@ -18,9 +18,10 @@ import { INTEGRATION_PACKAGES } from "../interop/integration/adaptation.ts";
 import { needPackages } from "../release/system.ts";
 
 const PEERS = ["etcd", "etcdctl", "etcdutl", "etcd-3.6", "etcd-3.5", "bbolt", "robustness.test"];
+const PROGRAMS = ["curl", "ip", "jq", "mvn", "nft", "prometheus", "strace"] as const;
 
 for (const name of [...PEERS, ...Object.keys(INTEGRATION_PACKAGES)]) needPeer(name);
-for (const name of ["curl", "ip", "jq", "nft", "prometheus", "strace"] as const) needProgram(name);
+for (const name of PROGRAMS) needProgram(name);
 
 needMachines("the gate");
 for (const path of ["/dev/fuse", "/dev/loop-control"]) if (!existsSync(path)) skip(`no ${path}`);

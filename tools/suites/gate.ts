@@ -39,6 +39,7 @@ const REAL: readonly string[] = [
   "backup --any-speed",
   "recipes",
   "members-file",
+  "rollout",
   "failover --quick",
   "cuts --any-speed",
   `releases --release ${RELEASES.at(-1)} --no-memory-limit`,
