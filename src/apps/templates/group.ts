@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { rename, rm } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { systemErrorText } from "../../common/base/index.ts";
+import { equalBytes, systemErrorText } from "../../common/base/index.ts";
 import { syncFolderOf } from "../../common/files/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { runCommand } from "../shared/index.ts";
@@ -65,6 +65,11 @@ export class Group {
   readonly #logger: Logger;
   /** True while some files are new, and the old ones could not be put back. */
   #isHalfReplaced = false;
+  /**
+   * What each file with `report` was last made to hold. Other bytes need a `check` and a `reload`
+   * before they are reported, even if somebody has already written them to the file.
+   */
+  readonly #accepted = new Map<LoadedTemplate, Uint8Array>();
 
   constructor(members: readonly LoadedTemplate[], { secrets, logger, signal }: Shared) {
     this.#logger = logger;
@@ -90,9 +95,11 @@ export class Group {
       this.#secrets.set(loaded, Object.values(reading.snapshot.local["files"] ?? {}));
       const rendering = loaded.template.render(reading.snapshot, warn);
       const bytes = await blame(loaded, rendering, { reason: "the template cannot be rendered" });
-      const compare = () => this.#step(loaded, file.changeTo(loaded, bytes, this.#id));
+      const how = { isForced: !equalBytes(this.#accepted.get(loaded) ?? bytes, bytes) };
+      const compare = () => this.#step(loaded, file.changeTo(loaded, bytes, this.#id, how));
       const change = await this.#serially(compare);
-      if (change !== undefined) changes.push(change);
+      if (change === undefined) this.#accept(loaded, bytes);
+      else changes.push(change);
     }
     return changes;
   }
@@ -103,6 +110,7 @@ export class Group {
       try {
         await this.#each(changes, file.prepare);
         await this.#checkAndRename(changes);
+        for (const { loaded, after } of changes) this.#accept(loaded, after.bytes);
       } finally {
         await this.#recover();
         await this.#each(changes, ({ next }) => rm(next, { force: true }));
@@ -147,6 +155,10 @@ export class Group {
       if (failure !== undefined) throw failure;
       await this.#each(files, ({ path }) => file.unmark(path, "reload"));
     });
+  }
+
+  #accept(loaded: LoadedTemplate, bytes: Uint8Array): void {
+    if (loaded.options.report) this.#accepted.set(loaded, bytes);
   }
 
   /**

@@ -46,12 +46,13 @@ export async function locate(loaded: LoadedTemplate): Promise<Located> {
 
 /**
  * The change that would give the target these bytes, and the wanted mode and owner. Undefined if
- * the file on the disk has all three already. Writes nothing.
+ * the file on the disk has all three already, unless `isForced`. Writes nothing.
  */
 export async function changeTo(
   loaded: LoadedTemplate,
   bytes: Uint8Array,
   id: string,
+  { isForced = false } = {},
 ): Promise<Change | undefined> {
   const { path } = await locate(loaded);
   const before = await stateOf(path);
@@ -61,7 +62,7 @@ export async function changeTo(
   const { uid = before?.uid, gid = before?.gid } = loaded.owner;
   const after = { bytes, mode, uid, gid };
   const hasSameAccess = before?.mode === mode && before.uid === uid && before.gid === gid;
-  if (hasSameAccess && equalBytes(before.bytes, bytes)) return undefined;
+  if (!isForced && hasSameAccess && equalBytes(before.bytes, bytes)) return undefined;
   // For a `check`, the temporary file has the target's extensions, which many validators need.
   // Otherwise it has none, since Go's globs do not skip names with a leading dot.
   const endings = loaded.options.check && /\..*/s.exec(basename(loaded.options.target))?.[0];

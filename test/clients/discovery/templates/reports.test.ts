@@ -124,6 +124,20 @@ describe("copies and reports", { concurrency: true }, () => {
     assert.equal(fixture.read("reloads"), "1\n");
   });
 
+  test("a change that was first made in the file by hand is reloaded too", async (t) => {
+    const fixture = new Fixture(t, member);
+    const { arrives } = callersOf(t, fixture.prefix);
+    await fixture.keys.put("a", "1");
+    fixture.start({ reload: RELOAD, report: true });
+    await arrives();
+    fixture.write("out", fixture.read("out").replace("1", "2"));
+    await fixture.keys.put("a", "2");
+    await arrives();
+    await fixture.keys.put("a", "2");
+    await arrives();
+    assert.equal(fixture.read("reloads"), "1\n2\n");
+  });
+
   test("a file that cannot be copied or reported is refused with the cause", async () => {
     for (const [more, cause] of [
       [{ key: "a", prefix: "b/" }, /prefix: does not go with key/],
