@@ -36,17 +36,24 @@ test("many keys are read a few times at a start, and not once for each of them",
   assert.ok(calls.callCount() <= 5 * keys.length, `${calls.callCount()} calls`);
 });
 
-test("a prefix that is no longer permitted leaves the others' revisions valid", async (t) => {
-  useVirtualTime(t);
-  const users = { root: "pw", app: { password: "pw", read: ["a/", "b/"] } };
-  const { fixture } = await startFixture(t, { users });
-  const [root, all] = [fixture.as("root"), [{ prefix: "a/" }, { prefix: "b/" }]];
-  const copy = new PrefixCopy(fixture.as("app").rpc, all, t.signal, () => {});
-  await until(() => !copy.isStale(all[0]!));
-  await sleep(500);
-  assert.equal((await root.ctl("role revoke-permission app b/ --prefix")).status, 0);
-  await root.client.put("a/x", "1");
-  await until(() => copy.failureOf(all[1]!));
-  await sleep(1000);
-  assert.deepEqual([copy.under(all[0]!).length, copy.sameHistory.aborted], [1, false]);
-});
+for (const changed of ["a/x", "b/x"]) {
+  test(`if b/ is no longer permitted and ${changed} changes, the revisions of a/ stay valid`, async (t) => {
+    useVirtualTime(t);
+    const users = { root: "pw", app: { password: "pw", read: ["a/", "b/"] } };
+    const { fixture } = await startFixture(t, { users });
+    const [root, all] = [fixture.as("root"), [{ prefix: "a/" }, { prefix: "b/" }]];
+    await root.client.put("a/x", "0");
+    const copy = new PrefixCopy(fixture.as("app").rpc, all, t.signal, () => {});
+    await until(() => !copy.isStale(all[0]!));
+    await sleep(500);
+    assert.equal((await root.ctl("role revoke-permission app b/ --prefix")).status, 0);
+    await root.client.put(changed, "1");
+    await until(() => copy.failureOf(all[1]!));
+    await sleep(1000);
+    assert.deepEqual([copy.under(all[0]!).length, copy.sameHistory.aborted], [1, false]);
+    assert.equal((await root.ctl("role grant-permission app read b/ --prefix")).status, 0);
+    await until(() => copy.failureOf(all[1]!) === undefined);
+    const values = all.flatMap((one) => copy.under(one));
+    assert.equal(values.find(({ name }) => name === changed)?.value, "1");
+  });
+}

@@ -116,7 +116,7 @@ export class PrefixCopy {
         const isListed = (): boolean => this.#listedBy > begun && !this.#failures.has(own);
         return this.#queue.run(async () => (isListed() ? this.#listedRevision : this.#list(own)));
       },
-      apply: (events) => this.#queue.run(() => this.#apply(own, events)),
+      apply: (events) => this.#queue.run(() => this.#apply(events)),
       onStale: () => {
         this.#stale.add(own);
         // The pairs do not rely on the stream of a selection that is refused.
@@ -134,8 +134,8 @@ export class PrefixCopy {
     return { signal: this.#signal, deadline: Deadline.in(READ_MS), requireLeader: true };
   }
 
-  /** Reads all selections at one revision, for the follower of `own`. */
-  async #list(own: Selection): Promise<number> {
+  /** Reads all selections at one revision. A refusal rejects only if it is that of `own`. */
+  async #list(own?: Selection): Promise<number> {
     const pairs = new Map<string, CopiedPair>();
     const refusals = new Map<Selection, Error>();
     const number = ++this.#listsBegun;
@@ -164,7 +164,7 @@ export class PrefixCopy {
     return revision;
   }
 
-  async #apply(own: Selection, events: readonly api.Event[]): Promise<void> {
+  async #apply(events: readonly api.Event[]): Promise<void> {
     if (this.#outer.length === 1) {
       for (const { type, kv: stored } of events) {
         const pair = copyOf(stored);
@@ -173,7 +173,7 @@ export class PrefixCopy {
       }
       this.#onChange();
     } else if (events.at(-1)!.kv.modRevision > this.#listedRevision) {
-      await this.#list(own);
+      await this.#list();
       await sleep(READ_PAUSE_MS, this.#signal);
     }
   }
