@@ -82,6 +82,25 @@ test("machines of one name count separately, and too few are no success", async 
   assert.deepEqual({ isComplete, machines }, { isComplete: false, machines: 1 });
 });
 
+test("a change of many files does not go through all of them for each", async (t) => {
+  const { machine, report } = await start(t);
+  const { reporter } = machine("m1");
+  const names = Array.from({ length: 100 }, (_, i) => `file${i}`);
+  const keys = t.mock.fn(() => [SHOP]);
+  const setAll = (): void => {
+    const { signal } = new AbortController();
+    for (const name of names) {
+      reporter.set(Object.defineProperty({ name, keys: [] }, "keys", { get: keys }), signal);
+    }
+  };
+  setAll();
+  await until(report);
+  await sleep(100);
+  keys.mock.resetCalls();
+  setAll();
+  assert.ok(keys.mock.callCount() <= 5 * names.length, `${keys.mock.callCount()} reads`);
+});
+
 test("nobody asks for the lease of a machine that is behind", async (t) => {
   const { fixture, client, machine, follow, arrives } = await start(t);
   await machine("m1").catchUp();

@@ -112,9 +112,7 @@ export class Reporter extends LeaseKeeper {
   protected stopped(): void {}
 
   #changed(): void {
-    const stored = this.#stored;
-    const isSame = stored !== undefined && equalBytes(this.#wanted(stored), stored);
-    if (isSame || this.#dueAt !== undefined) return;
+    if (this.#dueAt !== undefined) return;
     const restMs = this.#restsUntil.expired ? 0 : this.#restsUntil.remainingMs!;
     if (restMs === 0) this.#writesInRow = 0;
     this.#dueAt = Deadline.in(Math.max(GATHER_MS, restMs));
