@@ -130,7 +130,7 @@ describe("copies and reports", { concurrency: true }, () => {
     await fixture.keys.put("a", "1");
     fixture.start({ reload: RELOAD, report: true });
     await arrives();
-    fixture.write("out", fixture.read("out").replace("1", "2"));
+    fixture.write("out", "2\n");
     await fixture.keys.put("a", "2");
     await arrives();
     await fixture.keys.put("a", "2");
