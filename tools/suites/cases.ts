@@ -6,13 +6,15 @@
  *   npm run suite -- cases --sample     fixed cases that measure no time
  */
 import { spawnSync } from "node:child_process";
-import { existsSync, globSync } from "node:fs";
+import { cpSync, existsSync, globSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { parseArgs } from "node:util";
+import { runLong } from "../../test/clients/applications/java.ts";
 import { needPeer, ROOT } from "../../test/lib/binaries.ts";
 import { runtimeProgram } from "../../test/lib/clients/runtimes.ts";
 import { runCommand, say, skip } from "../../test/lib/cluster/command.ts";
 import { needKubeApiServer, needKubeControllerManager } from "../../test/lib/conda.ts";
+import { freshDir } from "../../test/lib/processes.ts";
 import { needHelm } from "../../test/packaging/deploy/helm.ts";
 import { needWindowsNode } from "../../test/packaging/systems/wine.ts";
 
@@ -53,6 +55,13 @@ function providePrograms(): void {
   process.env["PATH"] = [...programs.map(dirname), process.env["PATH"]].join(delimiter);
 }
 
+/** Some cases build Spring's example offline, so Maven must have its libraries. */
+async function provideMavenLibraries(): Promise<void> {
+  const folder = freshDir();
+  cpSync(join(ROOT, "examples/spring-boot"), folder, { recursive: true });
+  await runLong("mvn", ["--quiet", `--file=${folder}`, "package"]);
+}
+
 /** Runs the named cases of a set, or all of them, and returns the problems. */
 function runSet(set: string, names: readonly string[] = []): string[] {
   const args = [join(ROOT, "bin"), dirname(needPeer("etcd")), ...names];
@@ -80,5 +89,6 @@ await runCommand("cases", async () => {
   const all = new Set(globSync(["*.sh", "*/*.sh"], { cwd: FOLDER }).map(dirname).sort());
   const sets = positionals.length > 0 ? positionals : [...all];
   if (sets.includes("package")) process.env["WINDOWS_NODE"] ??= needWindowsNode();
+  if (sets.includes("settings")) await provideMavenLibraries();
   return sets.flatMap((set) => runSet(set));
 });
