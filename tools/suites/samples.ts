@@ -38,6 +38,7 @@ export const SAMPLES: readonly string[] = [
   "default-route",
   "guide",
   "applications --only guide",
+  "rollout --no-java --only ^(a.change|one.check)",
   "traces",
   "h2spec",
   "stories",
