@@ -218,7 +218,9 @@ export const scenarios: Scenarios = {
       await all.check();
       await button(page, /to the target/).click();
       await button(page, "Save all").click();
-      await page.getByRole("alert").getByText(message).waitFor();
+      // The preview has the same message, but the dialog cannot be closed until the save has ended.
+      const alerts = page.getByRole("alert").filter({ hasNotText: "This would be refused" });
+      await alerts.getByText(message).waitFor();
     };
     await goto("/compare?from=large/a/&to=large/b/");
     await all.check();
