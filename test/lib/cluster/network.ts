@@ -22,10 +22,25 @@ export function hasNamespaces(): boolean {
   return isMade;
 }
 
+const SUBNETS = 250;
+
+/**
+ * Adds the bridge of the first free subnet from `first` on, and returns the subnet's number. The
+ * bridge is named after that number, so the kernel gives each subnet to one process only.
+ */
+function takeSubnet(first: number): number {
+  for (let tried = 0; tried < SUBNETS; tried++) {
+    const subnet = (first + tried) % SUBNETS;
+    if (ip("link", "add", `qb${subnet}`, "type", "bridge")) return subnet;
+  }
+  throw new Error(`ip cannot add any of the bridges qb0 to qb${SUBNETS - 1}`);
+}
+
 export class Network {
   readonly namespaces: readonly Namespace[];
   readonly #names: readonly string[];
   readonly #bridge: string;
+  #isClosed = false;
 
   private constructor(names: readonly string[], bridge: string, namespaces: readonly Namespace[]) {
     this.#names = names;
@@ -38,8 +53,8 @@ export class Network {
   /** Makes `count` namespaces on one bridge, on which this process has an address, too. */
   static make(count: number): Network {
     const id = `${process.pid}-${Network.#made++}`;
-    const third = (process.pid + Network.#made) % 250;
-    const bridge = `qb${id}`;
+    const third = takeSubnet(process.pid + Network.#made);
+    const bridge = `qb${third}`;
     const names = Array.from({ length: count }, (_, i) => `quord-${id}-${i + 1}`);
     const addresses = names.map((_, i) => `10.213.${third}.${i + 1}`);
     const namespaces = names.map((name, i) => ({
@@ -48,7 +63,6 @@ export class Network {
     }));
     const network = new Network(names, bridge, namespaces);
     process.once("exit", () => network.close());
-    must("link", "add", bridge, "type", "bridge");
     must("addr", "add", `10.213.${third}.254/24`, "dev", bridge);
     must("link", "set", bridge, "up");
     for (const [i, name] of names.entries()) {
@@ -106,6 +120,9 @@ export class Network {
   }
 
   close(): void {
+    // By a second call, the bridge's name may belong to another process.
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     for (const name of this.#names) ip("netns", "del", name);
     ip("link", "del", this.#bridge);
   }
