@@ -87,6 +87,8 @@ export class Cluster {
   }
 
   async restart(member: Member, command: string): Promise<void> {
+    const runsEtcd = !member.service.log().includes('"quord-version"');
+    if (runsEtcd) await eventually(() => this.#moveLeaderFrom(member));
     await member.service.stop();
     member.service = this.#shell.start(member.name, command, { FLAGS: member.flags });
     await eventually(() => this.run(IN_PLACE.wait, member));
@@ -152,6 +154,20 @@ export class Cluster {
       this.members.map(() => hashes[0]),
       printed,
     );
+  }
+
+  /**
+   * An etcd that stops closes its clients' streams first, and hands over afterwards. A watch that
+   * is opened again in that election gets "no leader", and kube-apiserver then ends its watches.
+   */
+  async #moveLeaderFrom(member: Member): Promise<void> {
+    const field = async (name: string, of: Member): Promise<string> => {
+      const fields = await this.run("quordctl endpoint status -w fields", of);
+      return hex(new RegExp(`^"${name}" : (\\d+)$`, "m").exec(fields)![1]!);
+    };
+    if ((await field("Leader", member)) !== (await field("MemberID", member))) return;
+    const other = this.members.find((one) => one !== member)!;
+    await this.run(`quordctl move-leader ${await field("MemberID", other)}`, member);
   }
 
   #next(): [name: string, machine: Machine] {
