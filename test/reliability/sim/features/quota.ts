@@ -74,7 +74,10 @@ export class FullQuota {
     const isFull = async (): Promise<boolean> =>
       this.#wasFull || (await this.#put(undefined)) === "noSpace";
     await insist(cluster, "the quota refuses no write", isFull);
-    await insist(cluster, "the alarm NOSPACE stays", () => this.#free(remedyOf(cluster.plan)));
+    const remedy = remedyOf(cluster.plan);
+    await insist(cluster, "the alarm NOSPACE stays", () =>
+      this.#free(remedy === "compact" && this.#isFollowerFullOfGaps ? "disarm" : remedy),
+    );
     const hasRoom = (): boolean =>
       cluster.members.every(({ host }) => {
         const state = host?.member?.state;
@@ -83,6 +86,21 @@ export class FullQuota {
       });
     const isFreed = async (): Promise<boolean> => (await this.#free("none")) && hasRoom();
     await insist(cluster, "deletion, compaction and defragmentation free no space", isFreed);
+  }
+
+  /**
+   * Whether a follower is at the limit of small quotas in docs/reference/times.md: it is compacted
+   * to 85 %, and the few pages that a defragmentation may leave keep its file above 90 %.
+   */
+  get #isFollowerFullOfGaps(): boolean {
+    const { leader, members } = this.#cluster;
+    return members.some(({ name, host }) => {
+      if (leader === undefined || name === leader.name || host?.member === undefined) return false;
+      const { db, state } = host.member;
+      const { usedBytes, bytesMax } = state.quota;
+      const isDefragmented = usedBytes - db.inUseBytes <= usedBytes / 32 + 16 * db.pageSize;
+      return isDefragmented && db.inUseBytes <= 0.85 * bytesMax && usedBytes >= 0.9 * bytesMax;
+    });
   }
 
   async #admit(): Promise<User | undefined> {
