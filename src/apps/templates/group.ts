@@ -66,10 +66,11 @@ export class Group {
   /** True while some files are new, and the old ones could not be put back. */
   #isHalfReplaced = false;
   /**
-   * What each file with `report` was last made to hold. Other bytes need a `check` and a `reload`
-   * before they are reported, even if somebody has already written them to the file.
+   * For each file with `report`, the bytes that the first `recover` has found, if any, and later
+   * those of the last replacement. Other bytes need a `check` and a `reload` before they are
+   * reported, even if somebody has already written them to the file.
    */
-  readonly #accepted = new Map<LoadedTemplate, Uint8Array>();
+  readonly #accepted = new Map<LoadedTemplate, Uint8Array | undefined>();
 
   constructor(members: readonly LoadedTemplate[], { secrets, logger, signal }: Shared) {
     this.#logger = logger;
@@ -95,11 +96,10 @@ export class Group {
       this.#secrets.set(loaded, Object.values(reading.snapshot.local["files"] ?? {}));
       const rendering = loaded.template.render(reading.snapshot, warn);
       const bytes = await blame(loaded, rendering, { reason: "the template cannot be rendered" });
-      const how = { isForced: !equalBytes(this.#accepted.get(loaded) ?? bytes, bytes) };
+      const how = { isForced: this.#isUnaccepted(loaded, bytes) };
       const compare = () => this.#step(loaded, file.changeTo(loaded, bytes, this.#id, how));
       const change = await this.#serially(compare);
-      if (change === undefined) this.#accept(loaded, bytes);
-      else changes.push(change);
+      if (change !== undefined) changes.push(change);
     }
     return changes;
   }
@@ -110,7 +110,8 @@ export class Group {
       try {
         await this.#each(changes, file.prepare);
         await this.#checkAndRename(changes);
-        for (const { loaded, after } of changes) this.#accept(loaded, after.bytes);
+        for (const { loaded, after } of changes)
+          if (loaded.options.report) this.#accepted.set(loaded, after.bytes);
       } finally {
         await this.#recover();
         await this.#each(changes, ({ next }) => rm(next, { force: true }));
@@ -120,7 +121,13 @@ export class Group {
 
   /** Puts the old files back if a replacement has stopped halfway. */
   async recover(): Promise<void> {
-    await this.#serially(() => this.#recover());
+    await this.#serially(async () => {
+      for (const loaded of this.members) {
+        if (!loaded.options.report || this.#accepted.has(loaded)) continue;
+        this.#accepted.set(loaded, await this.#step(loaded, file.bytesOf(loaded.options.target)));
+      }
+      await this.#recover();
+    });
   }
 
   /** The members whose files do not exist. An unreadable folder is left to the next write. */
@@ -157,8 +164,9 @@ export class Group {
     });
   }
 
-  #accept(loaded: LoadedTemplate, bytes: Uint8Array): void {
-    if (loaded.options.report) this.#accepted.set(loaded, bytes);
+  #isUnaccepted(loaded: LoadedTemplate, bytes: Uint8Array): boolean {
+    const accepted = this.#accepted.get(loaded);
+    return this.#accepted.has(loaded) && !(accepted && equalBytes(accepted, bytes));
   }
 
   /**

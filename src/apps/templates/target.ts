@@ -99,6 +99,11 @@ export async function dropOld(path: string): Promise<void> {
   await unmark(path, "none");
 }
 
+/** Undefined if the file is missing or cannot be read. */
+export async function bytesOf(path: string): Promise<Uint8Array | undefined> {
+  return (await stateOf(path).catch(() => undefined))?.bytes;
+}
+
 export function isMissing(path: string): Promise<boolean> {
   return fs.stat(path).then(
     () => false,

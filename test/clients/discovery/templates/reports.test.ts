@@ -138,6 +138,32 @@ describe("copies and reports", { concurrency: true }, () => {
     assert.equal(fixture.read("reloads"), "1\n2\n");
   });
 
+  for (const first of ["bad", undefined]) {
+    test(`a change by hand is reloaded, if the key was ${first ?? "missing"} at the start`, async (t) => {
+      const fixture = new Fixture(t, member);
+      const { lists, arrives } = callersOf(t, fixture.prefix);
+      fixture.write("out", "1\n");
+      if (first !== undefined) await fixture.keys.put("a", first);
+      fixture.start({ check: ["sh", "-c", "! grep bad {file}"], reload: RELOAD, report: true });
+      await lists(/failed/);
+      fixture.write("out", "2\n");
+      await fixture.keys.put("a", "2");
+      await arrives();
+      assert.equal(fixture.read("reloads"), "2\n");
+    });
+  }
+
+  test("the file that an agent finds at its start needs no reload", async (t) => {
+    const fixture = new Fixture(t, member);
+    const { lists, arrives } = callersOf(t, fixture.prefix);
+    fixture.write("out", "1\n");
+    fixture.start({ reload: RELOAD, report: true });
+    await lists(/failed/);
+    await fixture.keys.put("a", "1");
+    await arrives();
+    assert.equal(fixture.read("reloads"), undefined);
+  });
+
   test("a file that cannot be copied or reported is refused with the cause", async () => {
     for (const [more, cause] of [
       [{ key: "a", prefix: "b/" }, /prefix: does not go with key/],
