@@ -57,3 +57,20 @@ for (const changed of ["a/x", "b/x"]) {
     assert.equal(values.find(({ name }) => name === changed)?.value, "1");
   });
 }
+
+test("if no prefix is permitted any longer, no stream vouches for the revisions", async (t) => {
+  useVirtualTime(t);
+  const users = { root: "pw", app: { password: "pw", read: ["a/", "b/"] } };
+  const { fixture } = await startFixture(t, { users });
+  const [root, all] = [fixture.as("root"), [{ prefix: "a/" }, { prefix: "b/" }]];
+  const copy = new PrefixCopy(fixture.as("app").rpc, all, t.signal, () => {});
+  await until(() => !copy.isStale(all[0]!));
+  await sleep(500);
+  const { sameHistory } = copy;
+  for (const { prefix } of all)
+    assert.equal((await root.ctl(`role revoke-permission app ${prefix} --prefix`)).status, 0);
+  await root.client.put("a/x", "1");
+  await until(() => all.every((one) => copy.failureOf(one)));
+  await sleep(1000);
+  assert.ok(sameHistory.aborted);
+});

@@ -159,7 +159,8 @@ export class PrefixCopy {
     [this.#pairs, this.#listedRevision, this.#failures] = [pairs, revision, refusals];
     this.#listedBy = number;
     this.#stale.clear();
-    if (this.#streams.signal.aborted) this.#streams = new AbortController();
+    if (refusals.size === this.#outer.length) this.#streams.abort();
+    else if (this.#streams.signal.aborted) this.#streams = new AbortController();
     this.#onChange();
     return revision;
   }
