@@ -34,7 +34,10 @@ export async function repack(cluster: Cluster, load: Load, random: Prng): Promis
   if (load.mayCompact) await compact(load, dialer, target(), load.revision);
   for (let i = 0; i < DEFRAGMENTATIONS && !load.isOver; i++) {
     const { life } = machines[random.below(machines.length)]!;
-    if (life?.isServing === true) life.member?.spawn(life.member.defragment());
+    if (life?.isServing === true) {
+      if (life === cluster.leader?.life) cluster.health.leaderDefragmentedAt = clock.now;
+      life.member?.spawn(life.member.defragment());
+    }
     await clock.sleep(random.below(1500));
   }
 }

@@ -15,6 +15,8 @@ export interface Incident {
 
 /** Which machines were healthy at which times, by the faults that the simulation has caused. */
 export class Health {
+  /** When a leader last began to defragment. That is no fault, but it delays a replica's snapshot. */
+  leaderDefragmentedAt = -Infinity;
   readonly #incidents: Incident[] = [];
 
   add(incident: Incident): void {

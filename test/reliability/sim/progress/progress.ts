@@ -10,6 +10,7 @@ import type { Machine } from "../cluster/machine.ts";
 import { isMemoryFull } from "../features/shares.ts";
 import { JOINED_MS } from "../roles/plan.ts";
 import type { Incident } from "./health.ts";
+import { awaitReplica, BEGIN_MS } from "./joining.ts";
 
 /** What one fault may cost a call. With the default timing that is three seconds. */
 const FAULT_COSTS_MS = 3 * ELECTION_MS;
@@ -20,8 +21,6 @@ const FAULT_COSTS_MS = 3 * ELECTION_MS;
 const FAULT_ROUND_TRIPS = 10;
 /** Only after this time can a member tell a disk or a link that hangs from a slow one. */
 const OVERDUE_MS = requestTimeoutMs(ELECTION_MS);
-/** The founders have elected their first leader by then. */
-const BEGIN_MS = 2000;
 const PAUSE_MS = 150;
 /** More split votes than these on the way to one leader are no longer bad luck. */
 const SPLIT_VOTES_MAX = 2;
@@ -51,19 +50,24 @@ export class Progress {
     this.#load = load;
   }
 
-  /** Calls through every member until the load is over. */
+  /** Calls through every member until the load is over, and through a replica once it has served. */
   async run(): Promise<void> {
     const { clock, machines, replica } = this.#cluster;
+    let joining = replica;
+    const joined =
+      replica && awaitReplica(this.#cluster, replica).then(() => (joining = undefined));
     await clock.sleep(BEGIN_MS + (replica === undefined ? 0 : JOINED_MS));
     const grant = { kind: "grant", lease: KEPT, ttlSeconds: KEPT_SECONDS } as const;
     await insist(this.#cluster, "no member grants a lease", async () => {
       const machine = machines.find((one) => !isMemoryFull(one));
       return machine !== undefined && !(await this.#call(machine, grant)).isVoid;
     });
+    const repeatAt = (machine: Machine, call: () => Promise<unknown>): Promise<void> =>
+      this.#repeat(() => machine !== joining && call());
     const callers = machines.flatMap((machine) => [
-      this.#repeat(this.#writer(machine)),
-      this.#repeat(() => this.#call(machine, { kind: "range", key: keyOf(machine) })),
-      this.#repeat(() => this.#renew(machine)),
+      repeatAt(machine, this.#writer(machine)),
+      repeatAt(machine, () => this.#call(machine, { kind: "range", key: keyOf(machine) })),
+      repeatAt(machine, () => this.#renew(machine)),
       this.#repeat(this.#stallWatcher(machine)),
       this.#repeat(() => this.#allowLateSnapshot(machine)),
     ]);
@@ -71,7 +75,7 @@ export class Progress {
     let hasEnded = false;
     const isOver = (): boolean => hasEnded;
     const calls = Promise.all([...callers, this.#dropLeases()]).then(() => (hasEnded = true));
-    await Promise.all([calls, this.#watchTerm(isOver), this.#watchVotes(isOver)]);
+    await Promise.all([calls, joined, this.#watchTerm(isOver), this.#watchVotes(isOver)]);
     this.#checkOrder();
   }
 

@@ -2,7 +2,10 @@ import { Prng } from "../../../../src/common/base/index.ts";
 import { HEALTH_MS } from "../../../../src/state/cluster/index.ts";
 import type { Fault, Plan } from "../cluster/plan.ts";
 
-/** On a good network the replica has joined by then. Younger clusters refuse a new member. */
+/**
+ * On a good network the replica has joined by then, unless the leader defragments. Younger clusters
+ * refuse a new member.
+ */
 export const JOINED_MS = HEALTH_MS + 1500;
 
 /**
