@@ -85,9 +85,12 @@ function refuseOpenQuote(source: Source, documents: readonly Document[], at: num
   }
 }
 
-/** A comment may touch the quote or bracket before it. */
+/**
+ * A comment may touch the quote or bracket before it. The library also mistakes the indentation
+ * before a name such as `[/**]` for a comment that ends the map, but still reads the map correctly.
+ */
 function isFatal({ message }: YAMLError): boolean {
-  return !message.startsWith("Comments must be separated");
+  return !/^(?:Comments must be separated|Map comment with trailing content)/.test(message);
 }
 
 /** The private parts of the library's lexer that `lenientLexer` uses. */

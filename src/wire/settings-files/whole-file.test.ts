@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { keyToBytes, textToBytes } from "../../common/base/index.ts";
-import { KeyFileError } from "../key-files/index.ts";
+import { KeyFileError, type Tree } from "../key-files/index.ts";
 import type { FileFormat } from "../policy/index.ts";
 import { readWholeFile } from "./whole-file.ts";
 
@@ -53,6 +53,18 @@ test("YAML that SnakeYAML reads is accepted, although version 1.2 forbids it", (
     "a: 1\n%YAML 1.1\n---\nb: 2\n",
   ];
   for (const text of texts) assert.equal(problemOf("YAML", text), "", JSON.stringify(text));
+});
+
+test("a name in brackets may follow another name in an indented map", () => {
+  const text = "rules:\n  [/staff/**]: members\n  empty:\n  # all\n  [/**]: open\nport: 1\n";
+  const namesIn = (tree: Tree): unknown =>
+    tree.kind === "map" ? tree.members.map(({ name, value }) => [name, namesIn(value)]) : [];
+  const rules = ["[/staff/**]", "empty", "[/**]"].map((name) => [name, []]);
+  assert.deepEqual(namesIn(readWholeFile(textToBytes(text), "YAML").documents[0]!), [
+    ["rules", rules],
+    ["port", []],
+  ]);
+  assert.match(problemOf("YAML", "rules:\n  a: 1\n  [/**]\n"), /^line 3, column 3: /);
 });
 
 test("like Java, .properties takes any bytes, and YAML does not", () => {
