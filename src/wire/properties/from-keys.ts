@@ -1,4 +1,4 @@
-import { bytesToAnyText, quoteBytes, quoteText } from "../../common/base/index.ts";
+import { bytesToAnyText, isJson, quoteBytes, quoteText } from "../../common/base/index.ts";
 import type { Entry } from "../key-files/index.ts";
 import { childName, propertyName, segmentsOf } from "./names.ts";
 
@@ -80,15 +80,6 @@ export function isStructured(key: string, value: string): boolean {
   if (!isList && value !== "null" && value !== "{}") return false;
   if (!key.includes(".") || segmentsOf(key).length > 1) return true;
   return isList && !/\s/.test(value.replaceAll(/\\./g, "").replaceAll(/"[^"]*"/g, ""));
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** `hosts[]=a,b` is Spring's short form of a list. Any other text is one property. */
