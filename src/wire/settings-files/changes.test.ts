@@ -23,6 +23,7 @@ test("a rule that moves past one that it overlaps is named, in every format", ()
     ["a.ini", "[staff.*]\na=1\n[*]\na=2"],
     ["a.properties", "g[/staff/**]=a\ng[/**]=b"],
     ["a.properties", "chain[0].g[/staff/**]=a\nchain[0].g[/**]=b"],
+    ["a.properties", "host[*.shop].g[/staff/**]=a\nhost[*.shop].g[/**]=b"],
     ["a.yaml", "g: {/staff/**: a, /**: b}"],
     ["a.yaml", 'g: {"[/staff/x]": a, "[/]": b}'],
     ["a.yaml", 'g: {"[/{any}]": a, "[/staff]": b}'],
@@ -50,6 +51,8 @@ test("an order that stays, or that decides nothing, gets no warning", () => {
     "quarkus: {permission: {staff: {paths: /staff/*}, rest: {paths: /*}}}",
   ])
     assert.equal(said(SPRING, file) + said("application.yaml", file), "", file);
+  // A member has the place of its first property.
+  assert.equal(said("a.properties", "g[/**].age=1\ng[/staff/**].age=2\ng[/**].role=a"), "");
   const list = Array.from({ length: 11 }, (_, at) => `open[${at}]=/a/${at}/**`);
   assert.equal(said("a.properties", [...list, "open[11]=/**"].join("\n")), "");
 });
