@@ -10,10 +10,10 @@ import { leafOf, treeOf } from "../../src/client/sdk/config/tree.ts";
 import {
   type Entry,
   KeyFileError,
-  readKeyFile,
   variablesOf,
   writeKeyFile,
 } from "../../src/wire/key-files/index.ts";
+import { readKeyFile } from "../../src/wire/key-files/testkit.ts";
 import { KEY_FILE_FORMATS, type KeyFileFormat } from "../../src/wire/key-files/index.ts";
 
 const RUNS = { numRuns: 200 };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { parse as parseYaml } from "yaml";
-import { readKeyFile } from "../../wire/key-files/index.ts";
+import { readKeyFile } from "../../wire/key-files/testkit.ts";
 import { FILTERS } from "./language/filters.ts";
 import { dictionary } from "./language/values.ts";
 import { instance, render } from "./testkit.ts";

@@ -1,5 +1,5 @@
 /**
- * Keys as files that people edit: JSON, YAML and `.env`. What `writeKeyFile` writes, `readKeyFile`
+ * Keys as files that people edit: JSON, YAML and `.env`. What `writeKeyFile` writes, an import
  * reads back as the same bytes. docs/reference/quordctl.md describes the formats.
  *
  * In reading order: `key-file.ts` chooses the format; `source.ts` decodes a file and names places
@@ -25,7 +25,6 @@ export {
   formatOfText,
   KEY_FILE_FORMATS,
   type KeyFileFormat,
-  readKeyFile,
   readTree,
   readValueFile,
   writeKeyFile,

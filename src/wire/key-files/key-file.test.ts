@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  type Entry,
-  formatOfName,
-  type KeyFileFormat,
-  readKeyFile,
-  writeKeyFile,
-} from "./index.ts";
+import { type Entry, formatOfName, type KeyFileFormat, writeKeyFile } from "./index.ts";
+import { readKeyFile } from "./testkit.ts";
 import { variablesOf } from "./index.ts";
 
 type Texts = Readonly<Record<string, string>>;

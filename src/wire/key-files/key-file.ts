@@ -1,6 +1,6 @@
-import { readDotenv, writeDotenv } from "./dotenv.ts";
-import { type Entry, sortedEntries } from "./entry.ts";
-import { flatten, type Tree, valueOf } from "./flatten.ts";
+import { writeDotenv } from "./dotenv.ts";
+import type { Entry } from "./entry.ts";
+import { type Tree, valueOf } from "./flatten.ts";
 import { readJson } from "./read-json.ts";
 import { readYaml } from "./read-yaml.ts";
 import { Source, type Warn } from "./source.ts";
@@ -18,25 +18,9 @@ export function formatOfName(name: string): KeyFileFormat | undefined {
 }
 
 /**
- * The keys of a file, in byte order. Without a format, the first line that is neither blank nor a
- * comment decides. `document` selects one of the non-empty documents of a YAML file, counting from
- * 1. With 0, the file must not have more than one. `warn` is told of the first few nulls that are
- * not spelled `null`. Throws `KeyFileError` with a line and a column.
- */
-export function readKeyFile(
-  bytes: Uint8Array,
-  format?: KeyFileFormat,
-  document = 0,
-  warn?: Warn,
-): Entry[] {
-  const source = new Source(bytes);
-  return sortedEntries(textsOf(source, format ?? formatOfText(source.text), document, warn));
-}
-
-/**
  * The one value of a JSON or YAML file, as `parseExactJson` gives it; undefined if the file is
  * empty. Scalars have the types of YAML 1.2, but `010` and `.inf` stay text. `warn` is told of the
- * first few that JSON spells otherwise, such as these or `True`. Throws as `readKeyFile` does.
+ * first few that JSON spells otherwise, such as these or `True`. Throws as `readTree` does.
  */
 export function readValueFile(bytes: Uint8Array, format?: KeyFileFormat, warn?: Warn): unknown {
   const source = new Source(bytes);
@@ -59,17 +43,11 @@ export function writeKeyFile(
   return format === "json" ? writeJson(entries) : writeYaml(entries);
 }
 
-function textsOf(
-  source: Source,
-  format: KeyFileFormat,
-  document: number,
-  warn?: Warn,
-): ReadonlyMap<string, string> {
-  if (format === "env") return readDotenv(source);
-  return flatten(source, readTree(source, format, document), warn);
-}
-
-/** Parses a file as `readKeyFile` does; undefined if it is empty. */
+/**
+ * Parses a file; undefined if it is empty. `document` selects one of the non-empty documents of a
+ * YAML file, counting from 1. With 0, the file must not have more than one. Throws `KeyFileError`
+ * with a line and a column.
+ */
 export function readTree(
   source: Source,
   format: "json" | "yaml",

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { readKeyFile } from "../../../wire/key-files/index.ts";
+import { readKeyFile } from "../../../wire/key-files/testkit.ts";
 import { api, REQUEST } from "../../../wire/proto/index.ts";
 import { type DataObject, StoreError } from "../../../storage/archive/index.ts";
 import { START_MS } from "../../../server/replay/testkit.ts";
