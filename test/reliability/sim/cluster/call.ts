@@ -166,7 +166,8 @@ export class ClientCall implements ServerCall {
     this.#isBroken = true;
     const { clock, network, host, client } = this.#options;
     const isNotified = how === "process" && network.isOpen(host.name, client);
-    clock.after(isNotified ? network.delay() : KEEPALIVE_MS, () => this.#endClient(UNAVAILABLE));
+    const ms = isNotified ? network.aheadMs(host.name) + network.delay() : KEEPALIVE_MS;
+    clock.after(ms, () => this.#endClient(UNAVAILABLE));
   }
 
   #up(work: () => void): void {
@@ -184,7 +185,8 @@ export class ClientCall implements ServerCall {
     const { clock, network, client, host } = this.#options;
     if (this.#isBroken) return;
     if (network.breaks(host.name, client)) return this.#break();
-    this.#downAt = Math.max(this.#downAt, clock.now + network.delay(), this.#readsAgainAt);
+    const leavesAt = clock.now + network.aheadMs(host.name);
+    this.#downAt = Math.max(this.#downAt, leavesAt + network.delay(), this.#readsAgainAt);
     clock.at(this.#downAt, () => this.#isBroken || work());
   }
 

@@ -138,7 +138,7 @@ export class Cluster {
     for (const { name, life } of this.machines) {
       if (life === undefined || this.network.openSince(name, machine.name) === undefined) continue;
       const oneWayMs = this.network.delay() + this.network.distanceMs(name, machine.name);
-      this.clock.after(2 * oneWayMs, () => {
+      this.clock.at(machine.clock.present + 2 * oneWayMs, () => {
         const isBack = machine.life?.isReachable === true;
         if (!isBack && life.isReachable) life.arrive(() => life.inbox.reportGone(id));
       });

@@ -52,6 +52,7 @@ export class Machine {
     this.#cluster = cluster;
     this.#random = new Prng(seed);
     this.clock = new MachineClock(cluster.clock);
+    cluster.network.clocks.set(name, this.clock);
     if (cluster.plan.hasSlowProcessor) this.clock.throttle(new Prng(seed ^ 0xc9));
   }
 
@@ -182,9 +183,8 @@ export class Machine {
   }
 
   #wallMs(): number {
-    const { clock, agreement } = this.#cluster;
-    const timeMs = Math.floor(WALL_MS + clock.now + this.wallOffset);
-    agreement.stamps.read(this.life?.member, timeMs);
+    const timeMs = Math.floor(WALL_MS + this.clock.present + this.wallOffset);
+    this.#cluster.agreement.stamps.read(this.life?.member, timeMs);
     return timeMs;
   }
 

@@ -47,6 +47,8 @@ export class Network {
   readonly losingEntries = new Set<string>();
   /** Called when a direction is cut. */
   readonly #onCut: (from: string, to: string) => void;
+  /** The clocks of those machines that can be blocked, by their names. */
+  readonly clocks = new Map<string, { readonly present: number }>();
 
   constructor(clock: Clock, seed: number, onCut: (from: string, to: string) => void = () => {}) {
     this.#clock = clock;
@@ -109,11 +111,24 @@ export class Network {
     return this.#random.oneIn(this.conditions.lateOneIn) ? 10 * ms : ms;
   }
 
-  /** The delay of a message or a call between two members. Nothing is lost on a link that hangs. */
+  /**
+   * How far a machine is ahead of the simulated time. What it sends after a blocking call leaves
+   * only when that call has ended, or others would hear of something before it has happened.
+   */
+  aheadMs(name: string): number {
+    return (this.clocks.get(name)?.present ?? this.#clock.now) - this.#clock.now;
+  }
+
+  /**
+   * Milliseconds until a message or a call reaches another member, with the wait for its sender.
+   * Nothing is lost on a link that hangs.
+   */
   delayBetween(from: string, to: string): number {
     const lags = [from, to].flatMap((name) => this.lags.get(name) ?? []);
-    const lagsMs = lags.map(({ leastMs, until }) => Math.max(leastMs, until - this.#clock.now));
-    return this.delay() + this.distanceMs(from, to) + Math.max(0, ...lagsMs);
+    const aheadMs = this.aheadMs(from);
+    const leavesAt = this.#clock.now + aheadMs;
+    const lagsMs = lags.map(({ leastMs, until }) => Math.max(leastMs, until - leavesAt));
+    return aheadMs + this.delay() + this.distanceMs(from, to) + Math.max(0, ...lagsMs);
   }
 
   /** The part of the one-way delay between two members that never changes. */

@@ -82,7 +82,7 @@ export class PeerLinks implements NetworkPort {
     const isNew = !this.#hosts.has(id);
     this.#hosts.set(id, machineAt(peerUrls[0]!));
     this.#around.network.proxy?.changed(this.#around.name);
-    if (isNew) this.#around.after(DIAL_MS, () => this.#dial(id));
+    if (isNew) this.#afterOwn(DIAL_MS, () => this.#dial(id));
   }
 
   /** A member that sends no messages learns of its removal here, when it opens a stream. */
@@ -90,8 +90,18 @@ export class PeerLinks implements NetworkPort {
     const host = this.#hosts.get(id);
     if (this.#isStopped || host === undefined) return;
     const isRemoved = this.#reach(host)?.inbox.isRemoved(this.#inbox.ids.memberId);
-    if (isRemoved === true) this.#around.removed();
-    else this.#around.after(DIAL_MS, () => this.#dial(id));
+    if (isRemoved === true) this.#hearOfRemoval(host);
+    else this.#afterOwn(DIAL_MS, () => this.#dial(id));
+  }
+
+  #hearOfRemoval(host: string): void {
+    this.#around.after(this.#around.network.aheadMs(host), () => this.#around.removed());
+  }
+
+  /** Counts from this machine's present, so that no timeout begins before its request has left. */
+  #afterOwn(ms: number, work: () => void): void {
+    const { network, name } = this.#around;
+    this.#around.after(network.aheadMs(name) + ms, work);
   }
 
   removePeer(id: bigint): void {
@@ -107,7 +117,7 @@ export class PeerLinks implements NetworkPort {
     if (peer?.isAlive !== true) return undefined;
     const open = network.openSince(name, host!);
     if (open === undefined) return undefined;
-    return Math.max(open, peer.bornAt) + (localNow() - now());
+    return Math.max(open, peer.bornAt) + (localNow() - now() - network.aheadMs(name));
   }
 
   send(messages: readonly Message[]): void {
@@ -146,7 +156,7 @@ export class PeerLinks implements NetworkPort {
     if (peer === undefined) return this.#miss(message.to, held);
     this.#around.network.proxy?.passed(held);
     if (!peer.inbox.isRemoved(this.#inbox.ids.memberId)) this.#hand(peer, message);
-    else this.#around.after(0, () => this.#around.removed());
+    else this.#hearOfRemoval(held.to);
   }
 
   #miss(to: bigint, held: Held): void {
@@ -163,13 +173,19 @@ export class PeerLinks implements NetworkPort {
   /** Prepares the late arrival of a message, or else of a call. The sender learns nothing of it. */
   #held(host: string, message: Message | undefined, hand: (peer: Peer) => void): Held {
     const around = this.#around;
-    const sentAt = around.now();
-    const deliver = (): boolean => {
+    const sentAt = around.now() + around.network.aheadMs(around.name);
+    const arrive = (): boolean => {
       const peer = around.peerOn(host);
       if (peer?.isAlive !== true) return false;
       const what = message === undefined ? "call" : describe(message);
       around.say(`~> ${host} ${what}, ${Math.round(around.now() - sentAt)} ms late`);
       hand(peer);
+      return true;
+    };
+    const deliver = (): boolean => {
+      if (around.now() >= sentAt) return arrive();
+      // The proxy cannot pass on what its blocked sender has yet to send.
+      around.afterAnyway(sentAt - around.now(), arrive);
       return true;
     };
     return { from: around.name, to: host, type: message?.type, deliver };
@@ -246,8 +262,9 @@ export class PeerLinks implements NetworkPort {
   /** Ends the links with their process. Members that receive a snapshot from it notice. */
   ended(): void {
     this.#isStopped = true;
+    const { network, name } = this.#around;
     for (const { peer, sink } of this.#uploads) {
-      this.#around.afterAnyway(this.#around.network.delay(), () =>
+      this.#around.afterAnyway(network.aheadMs(name) + network.delay(), () =>
         peer.arrive(() => void sink.abort()),
       );
     }
@@ -268,7 +285,7 @@ export class PeerLinks implements NetworkPort {
     const savedMs = isStreamed ? network.distanceMs(name, host) : 0;
     return new Promise((resolve) => {
       const fail = () => resolve(undefined);
-      this.#around.after(SNAPSHOT_MS_MAX, fail);
+      this.#afterOwn(SNAPSHOT_MS_MAX, fail);
       const begin = () => {
         if (!network.isOpen(name, host) || !peer.isAlive) return fail();
         peer.arrive(() => {
@@ -276,7 +293,9 @@ export class PeerLinks implements NetworkPort {
             if (network.isOpen(host, name))
               this.#around.after(network.delayBetween(host, name) - savedMs, () => resolve(value));
           };
-          work().then(back, () => this.#around.after(network.delay(), fail));
+          work().then(back, () =>
+            this.#around.after(network.aheadMs(host) + network.delay(), fail),
+          );
         });
       };
       this.#around.after(network.delayBetween(name, host) - savedMs, begin);
@@ -346,7 +365,7 @@ export class PeerLinks implements NetworkPort {
     this.#around.network.proxy?.[peer === undefined ? "missed" : "passed"](held);
     if (peer === undefined) return unreached;
     const late = new Promise<undefined>((resolve) =>
-      this.#around.after(timeoutMs, () => resolve(undefined)),
+      this.#afterOwn(timeoutMs, () => resolve(undefined)),
     );
     const answer = this.#over(host, peer, () => ask(peer.inbox));
     return (await Promise.race([answer, late])) ?? unreached;

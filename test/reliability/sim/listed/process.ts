@@ -69,7 +69,7 @@ export class ListedProcess implements HostPort {
       onReady: () => cluster.say(name, "is ready"),
       drawId,
       backupObstacle: async () => undefined,
-      wallMs: () => cluster.clock.now + machine.wallOffset,
+      wallMs: () => machine.clock.present + machine.wallOffset,
       signal: this.#stopping.signal,
       goneMs: GONE_MS,
     }).catch((error: Error) => cluster.violate(`the loops of ${name} died: ${error.stack}`));
