@@ -33,8 +33,6 @@ const TELLS_TTL = /\/(LeaseGrant|LeaseKeepAlive)$/;
 
 export interface ClaimsOptions {
   readonly agreement: Pick<Agreement, "entries" | "revision">;
-  /** The simulated time. */
-  readonly now: () => number;
   /** The highest rate of any machine's clock. */
   readonly fastest: number;
   readonly say: (violation: string) => void;
@@ -102,12 +100,12 @@ export class Claims {
 
   /** To be called when a client's request arrives. The result takes each message that answers it. */
   asked(member: Member, path: string, request: Uint8Array): (response: Uint8Array) => void {
-    const { agreement, now } = this.#options;
+    const { agreement } = this.#options;
     const one = this.#observed.get(member)!;
     const { serial } = this.#facts.now();
     const { lastIndex } = agreement.entries;
     const entries = (): readonly Entry[] => agreement.entries.after(lastIndex);
-    const asked = { request, askedAt: now(), entries, leases: this.#leases };
+    const asked = { request, askedAt: one.site.clock.present, entries, leases: this.#leases };
     return (response) => {
       const known = { hasRead: one.readSerial > serial, revision: agreement.revision };
       one.check(ANSWERS[path]!, { ...asked, ...known, response }, () => `answers ${path}`);
@@ -185,11 +183,16 @@ export class Claims {
     const what = (): string => `applies entry ${entry.term}/${entry.index}`;
     one.check(STEPS.apply, { ...one, entry }, what);
     this.#checkRemembered(one, entry.index);
-    if (entry.index <= this.#appliedIndex) return;
+    const { present } = one.site.clock;
+    if (entry.index <= this.#appliedIndex) {
+      const lease = this.#leases.applyAgain(entry.index, present);
+      if (lease !== undefined) this.#checkLease(one, lease, what);
+      return;
+    }
     this.#appliedIndex = entry.index;
     const request = entry.type === ENTRY_TYPE.normal ? requestIn(entry.data) : undefined;
     const leases = [...this.#leases.alive];
-    if (request !== undefined) this.#leases.apply(request, this.#options.now());
+    if (request !== undefined) this.#leases.apply(entry.index, request, present);
     for (const lease of leases) this.#checkLease(one, lease, what);
   }
 
@@ -229,22 +232,22 @@ export class Claims {
     this.#checkLease(one, lease, () => `answers with a TTL of ${TTL} s`);
   }
 
-  #checkLease({ check }: Observed, lease: LeaseFacts, what: () => string): void {
+  #checkLease({ check, site }: Observed, lease: LeaseFacts, what: () => string): void {
     const event = {
       leases: this.#leases,
       lease,
-      now: this.#options.now(),
+      now: site.clock.present,
       left: this.#left(lease),
     };
     check(STEPS.keepLease, event, () => `${what()} (lease ${lease.id.toString(16)})`);
   }
 
-  #checkRemembered({ member, check }: Observed, nextIndex: number): void {
+  #checkRemembered({ member, check, site }: Observed, nextIndex: number): void {
     const leases = this.#leases;
     for (const lease of leases.alive) {
       const seconds = member.state.lessor.get(lease.id)?.remainingSeconds ?? 0;
       if (seconds === 0 || nextIndex <= lease.promisedIndex) continue;
-      const event = { leases, lease, now: this.#options.now(), checkpointMs: seconds * 1000 };
+      const event = { leases, lease, now: site.clock.present, checkpointMs: seconds * 1000 };
       check(
         STEPS.rememberLease,
         event,

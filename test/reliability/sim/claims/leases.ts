@@ -8,12 +8,14 @@ import {
 /** A lease, as the committed log has it. Times are simulated milliseconds. */
 export interface LeaseFacts {
   readonly id: bigint;
-  readonly grantedAt: number;
+  grantedAt: number;
   /** Infinity while it exists. */
   endedAt: number;
   hasExpired: boolean;
   /** The time that a new leader would give it by its checkpoint; Infinity without one. */
   checkpointMs: number;
+  /** When that checkpoint was first applied. */
+  checkpointedAt: number;
   /** The end of the latest TTL that a client was told, if the fastest clock measures it. */
   promisedUntil: number;
   /** The last applied entry at that answer. A member must apply it before it counts the lease. */
@@ -24,6 +26,8 @@ export interface LeaseFacts {
 export class Leases {
   readonly #fastest: number;
   readonly #leases = new Map<bigint, LeaseFacts>();
+  /** The grants and revokes, by the index of their entry. */
+  readonly #steps = new Map<number, readonly [LeaseFacts, "grantedAt" | "endedAt"]>();
   readonly alive = new Set<LeaseFacts>();
 
   /** `fastest` is the highest rate of any machine's clock. */
@@ -46,25 +50,47 @@ export class Leases {
     lease.promisedUntil = Math.max(lease.promisedUntil, until);
   }
 
-  /** Takes the next request of the committed log. */
-  apply({ field, body, cause }: InternalRequest, now: number): void {
+  /**
+   * Another member applies an entry. The one that came first may have been blocked, and so have
+   * been later than this one. Returns the lease whose grant or end has thus become earlier.
+   */
+  applyAgain(index: number, now: number): LeaseFacts | undefined {
+    const step = this.#steps.get(index);
+    if (step === undefined) return undefined;
+    const [lease, time] = step;
+    if (lease[time] <= now) return undefined;
+    lease[time] = now;
+    return lease;
+  }
+
+  /** Takes the next request of the committed log, at the present of the member that applies it. */
+  apply(index: number, { field, body, cause }: InternalRequest, now: number): void {
     if (field === REQUEST.leaseGrant) {
       const { ID } = decodeMessage(api.LeaseGrantRequest, body.rest());
-      const unchanged = { endedAt: Infinity, hasExpired: false, checkpointMs: Infinity };
+      const unchanged = {
+        endedAt: Infinity,
+        hasExpired: false,
+        checkpointMs: Infinity,
+        checkpointedAt: 0,
+      };
       if (this.get(ID)?.endedAt === Infinity) return;
       const lease = { ...unchanged, id: ID, grantedAt: now, promisedUntil: 0, promisedIndex: 0 };
       this.#leases.set(ID, lease);
       this.alive.add(lease);
+      this.#steps.set(index, [lease, "grantedAt"]);
     } else if (field === REQUEST.leaseRevoke) {
       const lease = this.get(decodeMessage(api.LeaseRevokeRequest, body.rest()).ID);
       if (lease === undefined || !this.alive.delete(lease)) return;
       lease.endedAt = now;
+      this.#steps.set(index, [lease, "endedAt"]);
       lease.hasExpired = cause === api.CAUSE.LEASE_EXPIRED;
     } else if (field === REQUEST.leaseCheckpoint) {
       const { checkpoints } = decodeMessage(api.LeaseCheckpointRequest, body.rest());
       for (const { ID, remainingTTL } of checkpoints) {
         const lease = this.get(ID);
-        if (lease?.endedAt === Infinity) lease.checkpointMs = remainingTTL * 1000 || Infinity;
+        if (lease?.endedAt !== Infinity) continue;
+        lease.checkpointMs = remainingTTL * 1000 || Infinity;
+        lease.checkpointedAt = now;
       }
     }
   }

@@ -2,6 +2,7 @@ import type { State } from "../../../../src/state/apply/index.ts";
 import type { Member } from "../../../../src/consensus/member/index.ts";
 import type { Entry } from "../../../../src/wire/proto/index.ts";
 import type { Change, WatchMessage, Watched } from "../../../lib/history/index.ts";
+import type { Site } from "../claims/claims.ts";
 import { EntryHistory } from "../entry-history.ts";
 import * as model from "../model.ts";
 import { Quorums } from "../quorums.ts";
@@ -17,15 +18,15 @@ export class Agreement {
   readonly stamps: Stamps;
   readonly quorums: Quorums;
   readonly #say: Say;
-  readonly #now: () => number;
   readonly entries = new EntryHistory();
   readonly #states: string[] = [];
   readonly #leaders = new Map<number, string>();
   readonly #model = new model.Model();
   readonly #told: WatchMessage[] = [];
+  /** The same by the index of the entry. `at` is the earliest time at which a member applied it. */
+  readonly #toldOf = new Map<number, { at: number }>();
 
-  constructor(options: { now: () => number; founders: number; say: Say }) {
-    this.#now = options.now;
+  constructor(options: { founders: number; say: Say }) {
     this.#say = options.say;
     this.stamps = new Stamps(options.say);
     this.quorums = new Quorums(options);
@@ -46,7 +47,7 @@ export class Agreement {
   }
 
   /** Checks each entry that a member applies, and the state after it. */
-  observe(name: string, member: Member): void {
+  observe({ name, clock }: Site, member: Member): void {
     this.quorums.observe(name, member);
     const { state } = member;
     const apply = state.apply.bind(state);
@@ -57,7 +58,7 @@ export class Agreement {
       if (entry.index <= last) this.#say(`${name} applies entry ${entry.index} after ${last}`);
       last = entry.index;
       if (entry.index > from) this.#compareStates(name, entry.index - 1, state);
-      this.#applied(name, entry);
+      this.#applied(name, entry, clock.present);
     };
     state.apply = (entry, waiting) => {
       see(entry);
@@ -89,13 +90,16 @@ export class Agreement {
     else if (known !== state) this.#say(`after entry ${index} ${name} has ${state}, not ${known}`);
   }
 
-  #applied(name: string, entry: Entry): void {
+  #applied(name: string, entry: Entry, at: number): void {
     const isNew = this.entries.applied(entry, (what) => this.#say(`${name}: ${what}`));
-    if (isNew) this.#tell(entry);
+    if (isNew) return this.#tell(entry, at);
+    // The member that came first may have been blocked, and so have been later than this one.
+    const told = this.#toldOf.get(entry.index);
+    if (told !== undefined) told.at = Math.min(told.at, at);
   }
 
   /** The changes that a watch must receive for an entry. */
-  #tell(entry: Entry): void {
+  #tell(entry: Entry, appliedAt: number): void {
     const before = this.#model.revision;
     this.#model.apply(entry);
     if (this.#model.revision === before) return;
@@ -106,7 +110,9 @@ export class Agreement {
       if (change.main <= before) break;
       changes.unshift(asWatched(change));
     }
-    this.#told.push({ at: this.#now(), changes });
+    const told = { at: appliedAt, changes };
+    this.#told.push(told);
+    this.#toldOf.set(entry.index, told);
   }
 }
 

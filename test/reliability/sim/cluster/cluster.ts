@@ -42,14 +42,12 @@ export class Cluster {
     const random = new Prng(plan.seed ^ 0x5eed);
     this.network = new Network(this.clock, random.next());
     this.network.conditions = plan.conditions;
-    const checks = {
-      now: () => this.clock.now,
-      say: (violation: string) => !this.mayDisagree && this.violate(violation),
-    };
-    this.agreement = new Agreement({ ...checks, founders: plan.machines });
+    this.agreement = new Agreement({
+      say: (violation) => !this.mayDisagree && this.violate(violation),
+      founders: plan.machines,
+    });
     const fastest = plan.faults.some(({ kind }) => kind === "drift") ? FASTEST : 1;
     this.claims = new Claims({
-      now: checks.now,
       say: (violation) => this.violate(violation),
       mayDisagree: () => this.mayDisagree,
       agreement: this.agreement,

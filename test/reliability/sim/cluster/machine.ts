@@ -200,7 +200,7 @@ export class Machine {
   #begun(member: Member): void {
     if (this.#isOutvoted) this.#cluster.violate(`${this.name} has forgotten its damage`);
     this.#revision = member.state.store.currentRevision;
-    this.#cluster.agreement.observe(this.name, member);
+    this.#cluster.agreement.observe(this, member);
     this.#cluster.claims.observe(this, member);
     prolongEntries(member.state, () => this.hasLongEntries);
     boundUpkeep(member.state, (what) => this.#cluster.violate(`${this.name} ${what}`));
