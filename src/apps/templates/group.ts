@@ -66,7 +66,7 @@ export class Group {
   /** True while some files are new, and the old ones could not be put back. */
   #isHalfReplaced = false;
   /**
-   * For each file with `report`, the bytes that the first `recover` has found, if any, and later
+   * For each file with `report`, the bytes that the first `recover` has left, if any, and later
    * those of the last replacement. Other bytes need a `check` and a `reload` before they are
    * reported, even if somebody has already written them to the file.
    */
@@ -122,11 +122,12 @@ export class Group {
   /** Puts the old files back if a replacement has stopped halfway. */
   async recover(): Promise<void> {
     await this.#serially(async () => {
-      for (const loaded of this.members) {
-        if (!loaded.options.report || this.#accepted.has(loaded)) continue;
-        this.#accepted.set(loaded, await this.#step(loaded, file.bytesOf(loaded.options.target)));
-      }
+      const unseen = this.members.filter((it) => it.options.report && !this.#accepted.has(it));
+      // If the first recovery fails, no bytes are known to be in force.
+      for (const loaded of unseen) this.#accepted.set(loaded, undefined);
       await this.#recover();
+      for (const loaded of unseen)
+        this.#accepted.set(loaded, await this.#step(loaded, file.bytesOf(loaded.options.target)));
     });
   }
 

@@ -164,6 +164,16 @@ describe("copies and reports", { concurrency: true }, () => {
     assert.equal(fixture.read("reloads"), undefined);
   });
 
+  test("after a crash within a replacement, the file that is put back is in force", async (t) => {
+    const fixture = new Fixture(t, member);
+    fixture.write("out", "2\n");
+    fixture.write(".out.quord-old", "1\n");
+    fixture.write(".out.quord-undo", "");
+    await fixture.keys.put("a", "1");
+    await fixture.once({ reload: RELOAD, report: true });
+    assert.deepEqual([fixture.read("out"), fixture.read("reloads")], ["1\n", undefined]);
+  });
+
   test("a file that cannot be copied or reported is refused with the cause", async () => {
     for (const [more, cause] of [
       [{ key: "a", prefix: "b/" }, /prefix: does not go with key/],
