@@ -120,6 +120,7 @@ const WITH_MUCH_WORK: readonly string[] = [
   "test/reliability/sim/backup/run.test.ts",
   "test/reliability/sim/cluster/run.test.ts",
   "test/reliability/sim/copies/run.test.ts",
+  "test/reliability/sim/damage/record.test.ts",
   "test/reliability/sim/damage/run.test.ts",
   "test/reliability/sim/features/run.test.ts",
   "test/reliability/sim/member/damaged-log.test.ts",

@@ -13,10 +13,11 @@ import type { Cluster } from "./cluster.ts";
 import type { Machine } from "./machine.ts";
 
 /** File calls that change a file. */
-const CALLS: Readonly<Record<Place, RegExp>> = {
+const CALLS: Readonly<Record<Place | "damaged", RegExp>> = {
   wal: /^(write|sync|rename|truncate) .*\/wal\//,
   db: /^(write|sync|truncate) .*db\b/,
   snap: /^(write|sync|rename|unlink|create) .*(\.snap|snap\/tmp)/,
+  damaged: /^create .*\/damaged\b/,
 };
 
 /** Half of the crashes in a commit wait for this. */

@@ -8,6 +8,7 @@ import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { BootError, type Damage, DamagedError } from "../../../../src/server/data-dir/refusals.ts";
 import type { Config } from "../../../../src/server/config/config.ts";
 import { MemoryGauge, type MemoryGaugeOptions } from "../../../../src/server/process/memory.ts";
+import { DamageListener } from "../../../../src/server/serve/damaged.ts";
 import { KvServer, type KvServerOptions } from "../../../../src/server/serve/kv-server.ts";
 import { DIR, isOfDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
@@ -94,6 +95,8 @@ export class Life implements Host, Peer {
   onSent: (message: Message) => void = () => {};
   links: PeerLinks | undefined;
   readonly #options: LifeOptions;
+  /** The calls have ended by the time that it would cut them off. */
+  readonly #ending = new DamageListener(() => {});
   #inbox: PeerInbox | undefined;
   #server: KvServer | undefined;
   #isServing = false;
@@ -171,7 +174,8 @@ export class Life implements Host, Peer {
   /** Stops the server as the process does after a signal. */
   async stop(end: "stopped" | "removed" = "stopped"): Promise<void> {
     try {
-      await this.#server?.stop(async () => this.#endCalls());
+      const server = this.#server;
+      if (server !== undefined) await this.#ending.race(server.stop(async () => this.#endCalls()));
       this.end(end);
     } catch (error) {
       this.#fail(error);
@@ -260,8 +264,12 @@ export class Life implements Host, Peer {
         halted: () => {
           this.isHalted = true;
           this.#endCalls();
+          this.#ending.halted();
         },
-        damaged: (damage) => this.#damaged(damage),
+        damaged: (damage) => {
+          this.#damaged(damage);
+          this.#ending.damaged(damage);
+        },
       },
       onFatal: (error) => this.#died(error),
     };

@@ -35,6 +35,8 @@ export class Machine {
   #revision = 0;
   /** Whether the disk has the record of a wrong state, with which no member may open again. */
   #isOutvoted = false;
+  /** The record of damage is `interrupted` if a crash came between its creation and the report. */
+  record: "none" | "interrupted" | "reported" = "none";
   wallOffset = 0;
   /** While true, its member finishes no request in the log. */
   hasLongEntries = false;
@@ -109,6 +111,7 @@ export class Machine {
       restored: (revision) => (this.#revision = revision),
       damaged: (damage) => {
         this.#isOutvoted ||= damage?.part === "state" && damage.recordCode !== undefined;
+        if (this.record === "none" && damage?.recordCode !== undefined) this.record = "reported";
         cluster.onDamage(this, damage);
       },
       ended: (end) => this.#ended(end),
@@ -129,6 +132,7 @@ export class Machine {
   protected emptyDisk(): void {
     this.#disk = newDisk();
     this.#isOutvoted = false;
+    this.record = "none";
   }
 
   /** Starts a new member of the running cluster, on an empty disk. */
@@ -214,6 +218,9 @@ export class Machine {
   }
 
   #ended(end: End): void {
+    const isCrash = end === "killed" || end === "power lost";
+    if (isCrash && this.record === "none" && this.#disk.has(`${DIR.wal}/damaged`))
+      this.record = "interrupted";
     if (end !== "power lost" && this.memberId !== undefined)
       this.#cluster.gone(this, this.memberId);
     // By then all file calls of the old process have ended.

@@ -15,7 +15,12 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "powerOfAll" | "pauseOfAll" }
   | { readonly kind: "hungDisks" }
   /** Ends the process or cuts the power at the next call to these files. */
-  | { readonly kind: "crashAt"; readonly who: Who; readonly of: Place; readonly isKill: boolean }
+  | {
+      readonly kind: "crashAt";
+      readonly who: Who;
+      readonly of: Place | "damaged";
+      readonly isKill: boolean;
+    }
   /** Cuts the power as soon as the member acknowledges an entry that it lacks now. */
   | { readonly kind: "powerAtAck"; readonly who: Who }
   | { readonly kind: "pause"; readonly who: Who; readonly clock: "goes" | "stands" }

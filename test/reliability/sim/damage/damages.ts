@@ -109,10 +109,12 @@ export class Damages {
 
   #reported(machine: Machine, damage: Damage | undefined): void {
     const one = this.#cases.get(machine);
+    // The record is written in place, and one that cannot be read counts as damage of the state.
+    const isTorn = machine.record === "interrupted" && damage?.part === "state";
     const isTrue =
       one !== undefined &&
       one.memberId === machine.memberId &&
-      (damage === undefined || damage.part === one.part);
+      (damage === undefined || damage.part === one.part || isTorn);
     if (!isTrue) {
       const what = damage?.reason ?? "it has halted";
       return this.#cluster.violate(`${machine.name} reports damage that it has not got: ${what}`);
