@@ -1,4 +1,5 @@
 import { requestTimeoutMs } from "../../../../src/consensus/member/index.ts";
+import { fail } from "../../../../src/wire/proto/index.ts";
 import type { Operation, Request } from "../../../lib/history/index.ts";
 import { insist, type Load, perform } from "../cluster/client.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -32,6 +33,10 @@ const KEPT = "f0000";
 const KEPT_SECONDS = 3;
 /** A lease that nobody renews lasts a second, and the leader looks for it twice a second. */
 const DROPPED_MS = 1000 + 500;
+
+const OLD_AUTH = fail("authOldRevision").message;
+
+type Called = Operation & { readonly refusal: string | undefined };
 
 /**
  * The invariant of progress: while a majority is healthy, the writes, reads, renewals and expiries
@@ -90,9 +95,11 @@ export class Progress {
   #writer(machine: Machine): () => Promise<void> {
     let count = 0;
     let since: number | undefined;
+    const authRevision = (): number | undefined => machine.life?.member?.state.auth.revision;
     return async () => {
       const value = `${machine.name}-${++count}`;
-      const { calledAt, answer, isVoid } = await this.#call(machine, {
+      const authBefore = authRevision();
+      const { calledAt, answer, isVoid, refusal } = await this.#call(machine, {
         kind: "put",
         key: keyOf(machine),
         value,
@@ -104,6 +111,8 @@ export class Progress {
       }
       // A member whose memory is full only has to refuse in time.
       if (answer !== undefined || (isVoid && isMemoryFull(machine))) since = undefined;
+      // As in etcd, a write is refused when it is applied after a change of users that overtook it.
+      if (refusal === OLD_AUTH && authRevision() !== authBefore) since = undefined;
     };
   }
 
@@ -114,7 +123,7 @@ export class Progress {
     this.#cluster.violate("a lease that was renewed all along ended");
   }
 
-  async #call(machine: Machine, request: Request): Promise<Operation> {
+  async #call(machine: Machine, request: Request): Promise<Called> {
     const { name } = machine;
     const { health, clock } = this.#cluster;
     const dialer = new Dialer(`p-${name}`, this.#cluster);
@@ -135,7 +144,7 @@ export class Progress {
     if (refusal !== undefined && !mayFail && isHealthy) {
       this.#cluster.violate(`a ${request.kind} through ${name} failed: ${refusal.message}`);
     }
-    return operation;
+    return { ...operation, refusal: refusal?.message };
   }
 
   #checkTime({ name }: Machine, what: string, since: number): void {
