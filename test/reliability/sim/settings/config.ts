@@ -110,14 +110,24 @@ function gatesOf(plan: Plan, own: Own): Partial<Record<GateName, boolean>> {
   };
 }
 
-/** Values that are smaller than any flag can make them, so that a short run reaches them. */
+/**
+ * Values that are smaller than any flag can make them, so that a short run reaches them.
+ *
+ * The two bounds on the log's bytes lie below the megabyte to which `LogSize` counts, so they count
+ * as exceeded nearly always. The small scale then makes a snapshot record after each entry, and the
+ * small bound drops at each record what is kept for the receiver of a snapshot. With both, the
+ * receiver's own attempts to publish itself would keep it from ever catching up.
+ */
 function scaledDown({ seed, settings, checksProgress }: Plan, own: Own): Partial<Config> {
   const needsLog = settings.snapshotCatchUpEntries >= LONG_LOG_ENTRIES;
+  const pageCacheBytes = own(settings.pageCacheBytes, 1024 * 1024);
+  const memoryScale = needsLog ? 1 : own(1, 1 / 2048);
+  // While more than the bound is written during each snapshot, its receiver never catches up.
+  const mayDropHeld = !checksProgress && memoryScale === 1;
   return {
     leaseCheckpointSeconds: seed % 3 === 2 ? 2 : 1,
-    pageCacheBytes: own(settings.pageCacheBytes, 1024 * 1024),
-    memoryScale: needsLog ? 1 : own(1, 1 / 2048),
-    // While more than this is written during each snapshot, its receiver never catches up.
-    heldEntriesBytesMax: checksProgress ? Infinity : own(Infinity, 16 * 1024),
+    pageCacheBytes,
+    memoryScale,
+    heldEntriesBytesMax: mayDropHeld ? own(Infinity, 16 * 1024) : Infinity,
   };
 }
