@@ -185,8 +185,8 @@ export class Claims {
     this.#checkRemembered(one, entry.index);
     const { present } = one.site.clock;
     if (entry.index <= this.#appliedIndex) {
-      const lease = this.#leases.applyAgain(entry.index, present);
-      if (lease !== undefined) this.#checkLease(one, lease, what);
+      const changed = this.#leases.applyAgain(entry.index, present);
+      for (const lease of changed) this.#checkLease(one, lease, what);
       return;
     }
     this.#appliedIndex = entry.index;

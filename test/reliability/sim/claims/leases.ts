@@ -14,7 +14,8 @@ export interface LeaseFacts {
   hasExpired: boolean;
   /** The time that a new leader would give it by its checkpoint; Infinity without one. */
   checkpointMs: number;
-  /** When that checkpoint was first applied. */
+  /** The entry of that checkpoint, and when it was first applied. */
+  checkpointIndex: number;
   checkpointedAt: number;
   /** The end of the latest TTL that a client was told, if the fastest clock measures it. */
   promisedUntil: number;
@@ -22,12 +23,15 @@ export interface LeaseFacts {
   promisedIndex: number;
 }
 
+/** A lease that an entry has changed, and the time that tells of it. */
+type Step = readonly [LeaseFacts, "grantedAt" | "checkpointedAt" | "endedAt"];
+
 /** The leases of the committed log, and how long clients may rely on each. */
 export class Leases {
   readonly #fastest: number;
   readonly #leases = new Map<bigint, LeaseFacts>();
-  /** The grants and revokes, by the index of their entry. */
-  readonly #steps = new Map<number, readonly [LeaseFacts, "grantedAt" | "endedAt"]>();
+  /** By the index of their entry. */
+  readonly #steps = new Map<number, readonly Step[]>();
   readonly alive = new Set<LeaseFacts>();
 
   /** `fastest` is the highest rate of any machine's clock. */
@@ -52,15 +56,14 @@ export class Leases {
 
   /**
    * Another member applies an entry. The one that came first may have been blocked, and so have
-   * been later than this one. Returns the lease whose grant or end has thus become earlier.
+   * been later than this one. Returns the leases whose times have thus become earlier.
    */
-  applyAgain(index: number, now: number): LeaseFacts | undefined {
-    const step = this.#steps.get(index);
-    if (step === undefined) return undefined;
-    const [lease, time] = step;
-    if (lease[time] <= now) return undefined;
-    lease[time] = now;
-    return lease;
+  applyAgain(index: number, now: number): LeaseFacts[] {
+    const later = (this.#steps.get(index) ?? [])
+      .filter(([lease, time]) => time !== "checkpointedAt" || lease.checkpointIndex === index)
+      .filter(([lease, time]) => lease[time] > now);
+    for (const [lease, time] of later) lease[time] = now;
+    return later.map(([lease]) => lease);
   }
 
   /** Takes the next request of the committed log, at the present of the member that applies it. */
@@ -71,27 +74,32 @@ export class Leases {
         endedAt: Infinity,
         hasExpired: false,
         checkpointMs: Infinity,
+        checkpointIndex: 0,
         checkpointedAt: 0,
       };
       if (this.get(ID)?.endedAt === Infinity) return;
       const lease = { ...unchanged, id: ID, grantedAt: now, promisedUntil: 0, promisedIndex: 0 };
       this.#leases.set(ID, lease);
       this.alive.add(lease);
-      this.#steps.set(index, [lease, "grantedAt"]);
+      this.#steps.set(index, [[lease, "grantedAt"]]);
     } else if (field === REQUEST.leaseRevoke) {
       const lease = this.get(decodeMessage(api.LeaseRevokeRequest, body.rest()).ID);
       if (lease === undefined || !this.alive.delete(lease)) return;
       lease.endedAt = now;
-      this.#steps.set(index, [lease, "endedAt"]);
+      this.#steps.set(index, [[lease, "endedAt"]]);
       lease.hasExpired = cause === api.CAUSE.LEASE_EXPIRED;
     } else if (field === REQUEST.leaseCheckpoint) {
       const { checkpoints } = decodeMessage(api.LeaseCheckpointRequest, body.rest());
+      const steps: Step[] = [];
       for (const { ID, remainingTTL } of checkpoints) {
         const lease = this.get(ID);
         if (lease?.endedAt !== Infinity) continue;
         lease.checkpointMs = remainingTTL * 1000 || Infinity;
+        lease.checkpointIndex = index;
         lease.checkpointedAt = now;
+        steps.push([lease, "checkpointedAt"]);
       }
+      this.#steps.set(index, steps);
     }
   }
 }
