@@ -218,7 +218,9 @@ export class Machine {
   }
 
   #ended(end: End): void {
-    const isCrash = end === "killed" || end === "power lost";
+    // The process handles signals only once its server is open. Until then a stop kills it.
+    const isOpen = this.#life?.member !== undefined;
+    const isCrash = end === "killed" || end === "power lost" || (end === "stopped" && !isOpen);
     if (isCrash && this.record === "none" && this.#disk.has(`${DIR.wal}/damaged`))
       this.record = "interrupted";
     if (end !== "power lost" && this.memberId !== undefined)

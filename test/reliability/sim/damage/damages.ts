@@ -110,7 +110,8 @@ export class Damages {
   #reported(machine: Machine, damage: Damage | undefined): void {
     const one = this.#cases.get(machine);
     // The record is written in place, and one that cannot be read counts as damage of the state.
-    const isTorn = machine.record === "interrupted" && damage?.part === "state";
+    const isTorn =
+      machine.record === "interrupted" && damage?.reason.includes("its record is unreadable");
     const isTrue =
       one !== undefined &&
       one.memberId === machine.memberId &&

@@ -4,14 +4,25 @@ import type { Fault } from "../cluster/plan.ts";
 import { type Outcome, run } from "../cluster/run.ts";
 import { drawDamagePlan } from "./plan.ts";
 
+const UNREADABLE = /m1 is damaged.*its record is unreadable/;
+
 const plan = drawDamagePlan(2, 3000, ["flippedBit"]);
-const hits: readonly Fault[] = Array.from({ length: 20 }, (_, i) => {
-  return { kind: "flippedBit", who: 0, at: 2000 + 20 * i, ms: 200 };
-});
+
+function flips(count: number, pauseMs: number): Fault[] {
+  return Array.from({ length: count }, (_, i) => {
+    return { kind: "flippedBit", who: 0, at: 2000 + pauseMs * i, ms: 200 };
+  });
+}
 
 function withFaults(...more: Fault[]): Promise<Outcome> {
   const settings = { ...plan.settings, verifyIntervalMs: 200 };
-  return run({ ...plan, faults: [...hits, ...more], settings });
+  return run({ ...plan, faults: [...flips(20, 20), ...more], settings });
+}
+
+/** The damage comes while the member is down, so its next start finds it. */
+function starting(fault: Fault): Promise<Outcome> {
+  const kill = { kind: "kill", who: 0, at: 1990, ms: 200 } as const;
+  return run({ ...plan, faults: [kill, ...flips(5, 2), fault] });
 }
 
 // Runs before any test begins, because the hooks of the test runner make every promise slow.
@@ -20,6 +31,9 @@ const reportedAt = Number.parseFloat(trace.find((line) => line.includes("m1 is d
 const stopped = await withFaults({ kind: "stop", who: 0, at: reportedAt - 1, ms: 100 });
 const crash = { kind: "crashAt", who: 0, of: "damaged", at: 1900, ms: 100 } as const;
 const killed = await withFaults({ ...crash, isKill: true });
+const { trace: ofStart } = await starting({ ...crash, at: 2190.5, isKill: true });
+const createdAt = Number.parseFloat(ofStart.filter((line) => line.includes("m1 ends"))[1]!);
+const stoppedAtStart = await starting({ kind: "stop", who: 0, at: createdAt + 0.01, ms: 100 });
 
 test("a member that is stopped while it records its damage finishes the record", () => {
   assert.deepEqual(stopped.violations, []);
@@ -29,5 +43,10 @@ test("a member that is stopped while it records its damage finishes the record",
 
 test("a member that is killed while it records its damage stays damaged", () => {
   assert.deepEqual(killed.violations, []);
-  assert.ok(killed.trace.some((line) => /m1 is damaged.*its record is unreadable/.test(line)));
+  assert.ok(killed.trace.some((line) => UNREADABLE.test(line)));
+});
+
+test("a start that is stopped while it records damage ends at once, and stays damaged", () => {
+  assert.deepEqual(stoppedAtStart.violations, []);
+  assert.ok(stoppedAtStart.trace.some((line) => UNREADABLE.test(line)));
 });
