@@ -127,6 +127,7 @@ const WITH_MUCH_WORK: readonly string[] = [
   "test/reliability/sim/member/faults.test.ts",
   "test/reliability/sim/member/install.test.ts",
   "test/reliability/sim/member/power.test.ts",
+  "test/reliability/sim/progress/progress.test.ts",
   "test/reliability/sim/scripted/damage.test.ts",
   "test/reliability/sim/scripted/deposed-leaders.test.ts",
   "test/reliability/sim/scripted/leases.test.ts",

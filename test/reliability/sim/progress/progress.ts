@@ -111,8 +111,12 @@ export class Progress {
       }
       // A member whose memory is full only has to refuse in time.
       if (answer !== undefined || (isVoid && isMemoryFull(machine))) since = undefined;
+      if (refusal !== OLD_AUTH) return;
       // As in etcd, a write is refused when it is applied after a change of users that overtook it.
-      if (refusal === OLD_AUTH && authRevision() !== authBefore) since = undefined;
+      if (authRevision() !== authBefore) since = undefined;
+      else if (health.isHealthy(machine.name, calledAt, clock.now)) {
+        this.#cluster.violate(`${machine.name} refused a write, but no user changed: ${refusal}`);
+      }
     };
   }
 
