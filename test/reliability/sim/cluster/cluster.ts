@@ -104,6 +104,13 @@ export class Cluster {
     return latest;
   }
 
+  /** Begins a defragmentation, if the machine's member serves. */
+  defragment({ life }: Machine): void {
+    if (life?.isServing !== true) return;
+    if (life === this.leader?.life) this.health.leaderDefragmentedAt = this.clock.now;
+    life.member?.spawn(life.member.defragment());
+  }
+
   link(life: Life, inbox: Life["inbox"]): PeerLinks {
     const { network, clock } = this;
     return new PeerLinks(

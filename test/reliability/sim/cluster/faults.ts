@@ -127,7 +127,7 @@ export class Faults {
       case "drift":
         return this.#drift(fault);
       case "defragment":
-        return this.#defragment(this.#find(fault.who));
+        return this.#cluster.defragment(this.#find(fault.who));
       case "join":
       case "downgrade":
         return this.#operator[fault.kind]();
@@ -209,10 +209,6 @@ export class Faults {
     const { clock } = this.#find(who);
     clock.setRate(rate);
     this.#until(ms, () => clock.setRate(1));
-  }
-
-  #defragment({ life }: Machine): void {
-    if (life?.isServing === true) life.member?.spawn(life.member.defragment());
   }
 
   #spoilDisk(fault: Fault & { kind: "diskFull" | "slowDisk" | "diskError" }): void {

@@ -33,11 +33,7 @@ export async function repack(cluster: Cluster, load: Load, random: Prng): Promis
   await perform(load, dialer, target(), { kind: "delete", key: "r/0", end: "r/2" });
   if (load.mayCompact) await compact(load, dialer, target(), load.revision);
   for (let i = 0; i < DEFRAGMENTATIONS && !load.isOver; i++) {
-    const { life } = machines[random.below(machines.length)]!;
-    if (life?.isServing === true) {
-      if (life === cluster.leader?.life) cluster.health.leaderDefragmentedAt = clock.now;
-      life.member?.spawn(life.member.defragment());
-    }
+    cluster.defragment(machines[random.below(machines.length)]!);
     await clock.sleep(random.below(1500));
   }
 }
