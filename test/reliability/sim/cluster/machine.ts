@@ -218,7 +218,7 @@ export class Machine {
   }
 
   #ended(end: End): void {
-    // The process handles signals only once its server is open. Until then a stop kills it.
+    // A stop does not wait for a start whose server is not open yet.
     const isOpen = this.#life?.member !== undefined;
     const isCrash = end === "killed" || end === "power lost" || (end === "stopped" && !isOpen);
     if (isCrash && this.record === "none" && this.#disk.has(`${DIR.wal}/damaged`))

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Cluster } from "../cluster/cluster.ts";
+import { Operator } from "../cluster/operator.ts";
 import type { Fault } from "../cluster/plan.ts";
 import { type Outcome, run } from "../cluster/run.ts";
+import { Damages } from "./damages.ts";
 import { drawDamagePlan } from "./plan.ts";
 
 const UNREADABLE = /m1 is damaged.*its record is unreadable/;
@@ -49,4 +52,16 @@ test("a member that is killed while it records its damage stays damaged", () => 
 test("a start that is stopped while it records damage ends at once, and stays damaged", () => {
   assert.deepEqual(stoppedAtStart.violations, []);
   assert.ok(stoppedAtStart.trace.some((line) => UNREADABLE.test(line)));
+});
+
+test("a torn record excuses no other report of a wrong state", async () => {
+  const cluster = new Cluster(plan);
+  const machine = cluster.machines[0]!;
+  const damages = new Damages(cluster, new Operator(cluster, 1), 1);
+  cluster.boot();
+  await cluster.clock.runUntil(() => machine.host !== undefined);
+  damages.cause({ kind: "flippedBit", who: 0, at: cluster.clock.now, ms: 200 }, machine);
+  machine.record = "interrupted";
+  cluster.onDamage(machine, { part: "state", path: "/data", reason: "it was outvoted" });
+  assert.deepEqual(cluster.violations, ["m1 reports damage that it has not got: it was outvoted"]);
 });
