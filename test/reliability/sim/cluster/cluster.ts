@@ -2,6 +2,7 @@ import { Prng } from "../../../../src/common/base/index.ts";
 import type { ClusterMember, MemberRole } from "../../../../src/state/cluster/index.ts";
 import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/bootstrap.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
+import type { Message } from "../../../../src/wire/proto/index.ts";
 import { Claims } from "../claims/claims.ts";
 import { ListedMachine } from "../listed/machine.ts";
 import { isListed } from "../listed/plan.ts";
@@ -33,6 +34,8 @@ export class Cluster {
   readonly say = (who: string, what: string): void => this.trace.say(who, what);
   /** Takes each report of damage, see `LifeOptions.damaged`. */
   onDamage: (machine: Machine, damage: Damage | undefined) => void = () => {};
+  /** Takes each message between members, just before its receiver does. */
+  onArrival: (message: Message) => void = () => {};
   readonly plan: Plan;
   /** Set once disks may go back. From then on, no check compares the members. */
   mayDisagree = false;
@@ -132,6 +135,7 @@ export class Cluster {
           life.onSent(message);
           if (life.member) this.agreement.quorums.sent(life.name, life.member, message);
         },
+        arrives: (message) => this.onArrival(message),
         removed: () => life.noteRemoval(),
       },
       inbox,

@@ -43,6 +43,8 @@ export interface LinkContext {
   say(what: string): void;
   /** Called for each message that leaves, even if it gets lost. */
   sent(message: Message): void;
+  /** Called just before the receiver gets a message of this member. */
+  arrives?(message: Message): void;
   /** Called when another member says that this one was removed. */
   removed(): void;
 }
@@ -167,7 +169,10 @@ export class PeerLinks implements NetworkPort {
   #hand(peer: Peer, message: Message): void {
     if (!admits(peer, message)) return;
     if (peer.links) peer.links.#senders.set(this.#inbox.ids.memberId, this.#around.name);
-    peer.arrive(() => peer.inbox.receive(copyMessage(message)));
+    peer.arrive(() => {
+      this.#around.arrives?.(message);
+      peer.inbox.receive(copyMessage(message));
+    });
   }
 
   /** Prepares the late arrival of a message, or else of a call. The sender learns nothing of it. */

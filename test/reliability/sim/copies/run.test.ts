@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { GOOD_NETWORK } from "../cluster/network.ts";
+import { mock, test } from "node:test";
+import { GOOD_NETWORK, Network } from "../cluster/network.ts";
 import { type Copies, copiesPlan } from "./plan.ts";
 import { type CopiesOutcome, runCopies } from "./run.ts";
 
@@ -48,6 +48,12 @@ const outcomes: Record<string, [CopiesOutcome, RegExp]> = {
 const CUT = { ...REUSED, cutsLogs: true, absentWrites: 40 };
 const cutVoter = await after({ ...CUT, ...VOTER });
 const cutReplica = await after({ ...CUT, fates: ["back", "down"] });
+mock.method(Network.prototype, "distanceMs", (...ends: string[]) => (ends.includes("m2") ? 40 : 0));
+const STAYS = { lostElections: 2, fates: ["back", "stays", "back", "back"] } as const;
+const lateRefusals = [
+  await after({ ...STAYS, absentWrites: 0 }),
+  await after({ ...STAYS, absentWrites: 1 }),
+];
 
 for (const [who, [{ violations, stopped, mixed }, proof]] of Object.entries(outcomes)) {
   test(`after the others have gone back, ${who} stops alone`, () => {
@@ -68,4 +74,10 @@ test("a voter whose log is cut at its last entry, in a reused term, is stopped b
 test("such a replica of a single voter mixes both histories, as the manual says", () => {
   const { violations, stopped, mixed } = cutReplica;
   assert.deepEqual([violations, stopped.size, mixed], [[], 0, ["m2"]]);
+});
+
+test("a distant voter whose refusal deposes the new leader is left alone, as the manual says", () => {
+  for (const { violations, stopped } of lateRefusals) {
+    assert.deepEqual([violations, [...stopped.keys()].toSorted()], [[], ["m1", "m3", "m4"]]);
+  }
 });

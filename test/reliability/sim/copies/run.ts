@@ -2,7 +2,8 @@
  * Puts machines back to earlier copies of their disks. Writes may be lost then, so the usual checks
  * do not apply. These do:
  *
- * - No process dies. A cluster that has answered since goes on taking writes.
+ * - No process dies. A cluster that has answered since goes on taking writes, unless a late answer
+ *   to its leader's election deposes that leader. Then its members stop, with their writes.
  * - A leader stops only if it is outvoted by a majority that has begun another history.
  * - Linearizable reads show one history, and in the end all members that serve have the leader's.
  * - A member with writes that the leader lacks stops before it takes an entry or a snapshot.
@@ -15,7 +16,7 @@
  * member's writes.
  */
 import { SLICE } from "../../../../src/common/base/index.ts";
-import { api } from "../../../../src/wire/proto/index.ts";
+import { api, MESSAGE_TYPE, type Message } from "../../../../src/wire/proto/index.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { ELECTION_MS } from "../settings/config.ts";
@@ -35,6 +36,10 @@ const SETTLE_MS = 8 * ELECTION_MS;
 /** An outvoted member waits this long for the alarm CORRUPT, after one interval of the check. */
 const ALARM_MS = 10_000;
 const JOIN_MS = 60_000;
+const VOTE_ANSWERS: ReadonlySet<number> = new Set([
+  MESSAGE_TYPE.preVoteResp,
+  MESSAGE_TYPE.voteResp,
+]);
 const LOCAL = { isSerializable: true };
 
 export interface CopiesOutcome extends Outcome {
@@ -108,6 +113,8 @@ class CopiesRun {
   readonly #newTerms = new Set<number>();
   /** How many keys had been sent when the disks went back. */
   #sentBefore = 0;
+  /** The last of those terms whose leader a late refusal of its election has deposed. */
+  #refusedTerm = 0;
 
   constructor(cluster: Cluster, steps: Copies) {
     this.#cluster = cluster;
@@ -115,6 +122,7 @@ class CopiesRun {
     this.clients = new Clients(cluster);
     cluster.mayDisagree = true;
     cluster.onDamage = (machine, damage) => damage && this.#reported(machine, damage);
+    cluster.onArrival = (message) => this.#noteLateRefusal(message);
   }
 
   /** Runs the clock until the end of `work` or the first violation. */
@@ -160,7 +168,7 @@ class CopiesRun {
     for (const [machine, id] of down) machine.found(id);
     await clock.sleep(SETTLE_MS);
     network.conditions = GOOD_NETWORK;
-    if (this.#hasStoppedUnanswered(before)) return this.#checkKept();
+    if (this.#hasStoppedEarly(before)) return this.#checkKept();
     if (!(await clients.write(1))) await this.#recoverFromAlarm();
     await clock.sleep(SETTLE_MS);
     if (machines.some(({ life }) => life?.member?.isOutvoted))
@@ -212,6 +220,13 @@ class CopiesRun {
       const isCut = Math.max(own.firstIndex, theirs.firstIndex) > own.lastIndex;
       if (isReused && isCut) this.#mayMix.add(machine).add(leader);
     }
+  }
+
+  #noteLateRefusal({ type, reject, to, term }: Message): void {
+    if (!reject || !VOTE_ANSWERS.has(type)) return;
+    const receiver = [...this.#wentBack].find(({ memberId }) => memberId === to);
+    const status = receiver?.life?.member?.raftStatus();
+    if (status?.softState.role === "leader" && status.term < term) this.#refusedTerm = status.term;
   }
 
   async #write(count: number): Promise<void> {
@@ -305,27 +320,33 @@ class CopiesRun {
 
   /**
    * A majority that went back can commit entries, and lose the next election before any client has
-   * an answer. Its members then stop, which leaves no quorum. `before` has the clients' counts from
-   * when the disks went back.
+   * an answer, or when a late refusal of its leader's election arrives. Its members then stop,
+   * which leaves no quorum. `before` has the clients' counts from when the disks went back.
    */
-  #hasStoppedUnanswered(before: Clients["counts"]): boolean {
+  #hasStoppedEarly(before: Clients["counts"]): boolean {
     const hasStopped = (one: Machine): boolean =>
       this.#wentBack.has(one) && this.stopped.get(one.name)?.part === "history";
     const hasQuorum = this.#isMajority((one) => !hasStopped(one));
     const { operations, answered } = this.clients.counts;
     // Without a client that has tried, this would excuse the end of an established leader.
     const isUnanswered = operations > before.operations && answered === before.answered;
-    return !hasQuorum && this.#newTerms.size > 0 && isUnanswered;
+    const isRefused = this.#refusedTerm === Math.max(...this.#newTerms);
+    return !hasQuorum && this.#newTerms.size > 0 && (isUnanswered || isRefused);
   }
 
   #checkKept(): void {
     if ([...this.#kept.keys()].every(({ name }) => this.stopped.has(name)))
       this.#cluster.violate("no member is left for a takeover");
+    const keysOf = (machine: Machine): ReadonlySet<string> =>
+      this.#keysAtStop.get(machine) ?? this.clients.storedAt(machine);
     for (const [machine, { keys }] of this.#kept) {
-      const left = this.#keysAtStop.get(machine) ?? this.clients.storedAt(machine);
+      const left = keysOf(machine);
       const lost = [...keys].find((key) => !left.has(key));
       if (lost !== undefined) this.#cluster.violate(`${machine.name} has given up ${lost}`);
     }
+    const stored = [...this.#wentBack].map(keysOf);
+    const gone = [...this.clients.known].find((key) => !stored.some((keys) => keys.has(key)));
+    if (gone !== undefined) this.#cluster.violate(`no member that went back has ${gone}`);
   }
 
   #isMajority(counts: (voter: Machine) => boolean): boolean {
