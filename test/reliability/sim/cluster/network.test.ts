@@ -96,11 +96,8 @@ test("nothing that a life has asked for happens after its end", async () => {
   assert.equal(happened, false);
 });
 
-test("who was removed before anything was said to it hears of it where it asks for streams", async () => {
-  const clock = new Clock();
-  let hasHeard = false;
-  let isRemoved = false;
-  const inbox = { ids: { memberId: 4n }, isRemoved: () => isRemoved } as unknown as PeerInbox;
+/** The links of m4, whose peer 1 is listed on a machine that runs a member with this inbox. */
+function linksTo(inbox: PeerInbox, clock: Clock, removed = (): void => {}): PeerLinks {
   const nothing = () => {};
   const after = (ms: number, work: () => void) => clock.after(ms, work);
   const links = new PeerLinks(
@@ -114,16 +111,30 @@ test("who was removed before anything was said to it hears of it where it asks f
       localNow: () => clock.now,
       say: nothing,
       sent: nothing,
-      removed: () => {
-        hasHeard = true;
-      },
+      removed,
     },
-    inbox,
+    { ids: { memberId: 4n } } as PeerInbox,
   );
   links.setPeer(1n, ["http://m1:2380"]);
+  return links;
+}
+
+test("who was removed before anything was said to it hears of it where it asks for streams", async () => {
+  const clock = new Clock();
+  let hasHeard = false;
+  let isRemoved = false;
+  const inbox = { ids: { memberId: 1n }, isRemoved: () => isRemoved } as unknown as PeerInbox;
+  linksTo(inbox, clock, () => void (hasHeard = true));
   await clock.runUntil(() => clock.now > 3000);
   assert.ok(!hasHeard);
   isRemoved = true;
   await clock.runUntil(() => hasHeard || clock.now > 6000);
   assert.ok(hasHeard);
+});
+
+test("a peer is not active if its URL leads to a member with another id", () => {
+  const since = [1n, 2n].map((memberId) =>
+    linksTo({ ids: { memberId } } as PeerInbox, new Clock()).activeSince(1n),
+  );
+  assert.deepEqual(since, [0, undefined]);
 });

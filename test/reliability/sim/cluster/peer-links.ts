@@ -116,7 +116,8 @@ export class PeerLinks implements NetworkPort {
     const { network, name, localNow, now } = this.#around;
     const host = this.#hosts.get(id);
     const peer = host === undefined ? undefined : this.#around.peerOn(host);
-    if (peer?.isAlive !== true) return undefined;
+    // A member refuses a stream that is meant for another id, see `peer/raft-endpoints.ts`.
+    if (peer?.isAlive !== true || peer.inbox.ids.memberId !== id) return undefined;
     const open = network.openSince(name, host!);
     if (open === undefined) return undefined;
     return Math.max(open, peer.bornAt) + (localNow() - now() - network.aheadMs(name));
