@@ -48,7 +48,10 @@ const outcomes: Record<string, [CopiesOutcome, RegExp]> = {
 const CUT = { ...REUSED, cutsLogs: true, absentWrites: 40 };
 const cutVoter = await after({ ...CUT, ...VOTER });
 const cutReplica = await after({ ...CUT, fates: ["back", "down"] });
-mock.method(Network.prototype, "distanceMs", (...ends: string[]) => (ends.includes("m2") ? 40 : 0));
+// At this distance, the new leader acknowledges a write before the refusal reaches it.
+mock.method(Network.prototype, "distanceMs", (...ends: string[]) =>
+  ends.includes("m2") ? 100 : 0,
+);
 const STAYS = { lostElections: 2, fates: ["back", "stays", "back", "back"] } as const;
 const lateRefusals = [
   await after({ ...STAYS, absentWrites: 0 }),
@@ -80,4 +83,6 @@ test("a distant voter whose refusal deposes the new leader is left alone, as the
   for (const { violations, stopped } of lateRefusals) {
     assert.deepEqual([violations, [...stopped.keys()].toSorted()], [[], ["m1", "m3", "m4"]]);
   }
+  const [silent, writing] = lateRefusals;
+  assert.equal(writing!.answered, silent!.answered + 1);
 });
