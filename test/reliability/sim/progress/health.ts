@@ -28,10 +28,22 @@ export class Health {
     return this.#incidents.filter((each) => each.from <= to && each.until + RECOVERY_MS >= from);
   }
 
-  /** A member with a slow log counts as healthy, because its clients must not notice. */
+  /**
+   * A member with a slow log counts as healthy, because its clients must not notice. That ends when
+   * the leader changes, since the member must then store the new leader's first entry (`hangs.md`).
+   */
   isHealthy(name: string, from: number, to: number): boolean {
-    const harms = ({ fault, machine = name }: Incident): boolean =>
-      fault.kind !== "move" && fault.kind !== "slowLog" && machine === name;
+    const harms = (incident: Incident): boolean => {
+      const { fault, machine = name } = incident;
+      if (fault.kind === "move" || machine !== name) return false;
+      return fault.kind !== "slowLog" || this.#hasMove(incident.from, Math.min(incident.until, to));
+    };
     return !this.during(from, to).some(harms);
+  }
+
+  #hasMove(from: number, to: number): boolean {
+    return this.#incidents.some(
+      (each) => each.fault.kind === "move" && from <= each.from && each.from <= to,
+    );
   }
 }
