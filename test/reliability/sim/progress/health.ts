@@ -31,6 +31,7 @@ export class Health {
   /**
    * A member with a slow log counts as healthy, because its clients must not notice. That ends when
    * the leader changes, since the member must then store the new leader's first entry (`hangs.md`).
+   * That wait has no bound in syncs: other writes may come first, and then one snapshot or several.
    */
   isHealthy(name: string, from: number, to: number): boolean {
     const harms = (incident: Incident): boolean => {

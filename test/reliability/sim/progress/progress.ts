@@ -136,8 +136,8 @@ export class Progress {
     const incidents = health.during(calledAt, clock.now);
     const isDiskHung = incidents.every(hangsInThreads);
     // A renewal needs no disk.
-    const isHealthy =
-      health.isHealthy(name, calledAt, clock.now) || (isDiskHung && request.kind === "renew");
+    const mustRenew = request.kind === "renew" && (isDiskHung || incidents.every(isSlowLogOrMove));
+    const isHealthy = mustRenew || health.isHealthy(name, calledAt, clock.now);
     if (isHealthy) this.#checkTime(machine, `a ${request.kind}`, calledAt);
     else if (isDiskHung) {
       // Once its disk is overdue, a member must refuse its calls within the bound.
@@ -312,3 +312,6 @@ const keyOf = ({ name }: Machine): string => PREFIX + name;
 /** A read of the page file that hangs stops the whole process, as a pause does. */
 const hangsInThreads = ({ fault }: Incident): boolean =>
   fault.kind === "hungDisk" && fault.of !== "reads";
+
+const isSlowLogOrMove = ({ fault }: Incident): boolean =>
+  fault.kind === "slowLog" || fault.kind === "move";
