@@ -274,6 +274,9 @@ class Run {
       if (violations.length > 0) return;
       this.cluster.say("***", `hashes ${[...hashes.values()].join("; ")}`);
       if (!hashes.has("") && new Set(hashes.values()).size === 1) return;
+      // Over long distances a round can last a period of the automatic compaction. The compaction
+      // of one round's put would then come between the hashes of the next, again and again.
+      this.cluster.network.distancesMs.clear();
       if (lastIndex !== agreement.lastIndex && clock.now < until) continue;
       this.cluster.violate(`the stores differ: ${JSON.stringify([...hashes])}`);
     }
