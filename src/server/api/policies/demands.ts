@@ -9,6 +9,7 @@ import {
 } from "../../../common/base/index.ts";
 import { isPolicyKey } from "../../../wire/policy/index.ts";
 import {
+  type ErrorName,
   isOpenEnd,
   type KeyRange,
   prefixRange,
@@ -41,12 +42,14 @@ const POLICY_COST = 2000;
 
 /**
  * Finds what a request asks of each policy. An operation that the caller may not make asks nothing,
- * because a refusal would tell a stranger about the prefix. `apply` denies it later. Writing or
- * deleting one policy's key asks nothing either, so that no policy can prevent its own change.
+ * because a refusal would tell a stranger about the prefix. Writing or deleting one policy's key
+ * asks nothing either, so that no policy can prevent its own change.
  */
 export class DemandFinder {
   /** The puts that policies cover, and those of policies' keys, in all branches. */
   readonly puts: PutRequest[] = [];
+  /** Set if an operation that concerns a policy was left out, because the caller may not make it. */
+  denial: ErrorName | undefined;
   readonly #policies: PolicySet;
   readonly #store: Store;
   readonly #rights: Pick<Rights, "refusalToWrite">;
@@ -98,7 +101,7 @@ export class DemandFinder {
     const covering = this.#policies.covering(put.key);
     const isPolicy = isPolicyKey(put.key);
     if (covering.length === 0 && !isPolicy) return;
-    if (this.#rights.refusalToWrite(put.key) !== undefined) return;
+    if (this.#isDenied(put.key)) return;
     this.puts.push(put);
     if (isPolicy) return;
     const { bytes, creates } = this.#store.sizeOfPut(put);
@@ -115,10 +118,16 @@ export class DemandFinder {
   *#addDelete(demands: Demands, range: Range): Slices<void> {
     const { key, rangeEnd } = range;
     if (rangeEnd.length === 0 && isPolicyKey(key)) return;
-    if (this.#rights.refusalToWrite(key, rangeEnd) !== undefined) return;
     if (this.#policies.overlapping(key, rangeEnd).length === 0) return;
+    if (this.#isDenied(key, rangeEnd)) return;
     this.#deletes.push(range);
     yield* this.#countDeleted(demands, range);
+  }
+
+  #isDenied(key: Uint8Array, rangeEnd?: Uint8Array): boolean {
+    const denial = this.#rights.refusalToWrite(key, rangeEnd);
+    this.denial ??= denial;
+    return denial !== undefined;
   }
 
   *#countDeleted(demands: Demands, { key, rangeEnd }: Range): Slices<void> {

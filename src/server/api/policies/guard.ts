@@ -47,6 +47,18 @@ export interface Write {
   readonly propose: (waiter: TracedWaiter) => void;
 }
 
+/** What a write has already waited for. */
+interface Progress {
+  /**
+   * The policies that have checked its values; undefined before the first checks. A changed policy
+   * is a new object.
+   */
+  checked: ReadonlySet<EnforcedPolicy> | undefined;
+  /** Whether this member has applied all that was acknowledged before the write arrived. */
+  hasCaughtUp: boolean;
+  hasWaitedForRoom: boolean;
+}
+
 /**
  * Checks writes against the policies before they go into the log. `apply` never looks at a policy:
  * etcd would apply the entry that quord refuses, and the members would differ.
@@ -91,12 +103,13 @@ export class PolicyGuard {
 
   /** Proposes the write, now or later, or fails its call. */
   admit(write: Write): void {
-    const slices = this.#examine(write, "new");
+    const progress: Progress = { checked: undefined, hasCaughtUp: false, hasWaitedForRoom: false };
+    const slices = this.#examine(write, progress);
     const step = slices.next();
     if (step.done === true) return;
     // The work takes several slices, between which later writes may arrive.
-    const keepsPlace = this.#context.policies.size > 0 || !this.order.isFirst(write);
-    if (keepsPlace && !this.order.join(write)) return this.#refuse(write, fail("tooManyRequests"));
+    const needsPlace = this.#context.policies.size > 0 || !this.order.isFirst(write);
+    if (needsPlace && !this.order.join(write)) return this.#refuse(write, fail("tooManyRequests"));
     const { promptSlicer } = this.#context.member;
     this.#context.run(write.call, resumed(slices, step.value), ignore, "run", promptSlicer);
   }
@@ -112,35 +125,81 @@ export class PolicyGuard {
     }
   }
 
-  *#examine(write: Write, stage: "new" | "fits schemas" | "has waited"): Slices<void> {
-    const { policies, state, authorizer } = this.#context;
+  /**
+   * Runs again after each wait, because the policies and the caller's rights may have changed. So a
+   * write is only proposed in the turn in which it has passed the policies of that turn.
+   */
+  *#examine(write: Write, progress: Progress): Slices<void> {
+    const { policies, state, authorizer, member } = this.#context;
+    const { version } = policies;
     const finder = new DemandFinder(policies, state.store, authorizer.rightsOf(write.call.caller));
     const demands = yield* finder.of(write.operation);
+    if (finder.denial !== undefined) return this.#deny(write, progress, fail(finder.denial));
     const invalid = yield* this.refusalOfPolicies(finder.puts);
     if (invalid !== undefined) return this.#refuse(write, invalid);
-    if (stage === "new" && finder.puts.length > 0) {
-      const steps = yield* this.schemas.stepsOf(finder.puts, write.call, write.bytes);
-      if (steps.length > 0) return this.#context.member.spawn(this.#checkSchemas(write, steps));
-    }
-    if (this.order.isFirst(write)) this.#decide(write, demands, stage === "has waited");
-    else this.#decideWhenFirst(write);
+    const { steps, checked } = yield* this.#missingChecks(write, finder.puts, progress);
+    if (policies.version !== version) return this.#examineWhenFirst(write, progress);
+    progress.checked = checked;
+    if (steps.length > 0) member.spawn(this.#checkSchemas(write, progress, steps));
+    else if (this.order.isFirst(write)) this.#decide(write, progress, demands);
+    else this.#examineWhenFirst(write, progress);
   }
 
-  #decideWhenFirst(write: Write): void {
-    if (!this.order.whenFirst(write, () => this.#examine(write, "fits schemas")))
+  #examineWhenFirst(write: Write, progress: Progress): void {
+    if (!this.order.whenFirst(write, () => this.#examine(write, progress)))
       this.#refuse(write, fail("tooManyRequests"));
   }
 
+  /**
+   * No policy has seen a denied operation, so the write must not get into the log, where the caller
+   * may have the permission by then. This member may lag, and so catches up before it refuses.
+   */
+  #deny(write: Write, progress: Progress, denial: Failure): void {
+    if (progress.hasCaughtUp) return this.#refuse(write, denial);
+    if (!this.#keepsPlace(write)) return this.#refuse(write, fail("tooManyRequests"));
+    this.#context.member.linearizable({
+      ready: () => {
+        progress.hasCaughtUp = true;
+        if (write.call.isOpen) this.#examineWhenFirst(write, progress);
+      },
+      fail: (failure) => this.#refuse(write, failure),
+    });
+  }
+
+  /** The checks of values that the write still needs, and `Progress.checked` after them. */
+  *#missingChecks(
+    { call, bytes }: Write,
+    puts: readonly PutRequest[],
+    { checked: before }: Progress,
+  ): Slices<{ steps: SchemaStep[]; checked: Progress["checked"] }> {
+    if (puts.length === 0) return { steps: [], checked: before };
+    const checked = new Set<EnforcedPolicy>();
+    const isMissing = (enforced: EnforcedPolicy): boolean => {
+      checked.add(enforced);
+      return before?.has(enforced) !== true;
+    };
+    // Whether the schema in a written policy compiles depends on nothing that can change.
+    const open = before === undefined ? puts : puts.filter(({ key }) => !isPolicyKey(key));
+    return { steps: yield* this.schemas.stepsOf(open, call, bytes, isMissing), checked };
+  }
+
   /** The limits come afterwards, and with the figures of that moment. */
-  async #checkSchemas(write: Write, steps: readonly SchemaStep[]): Promise<void> {
-    const { call, bytes } = write;
-    if (!this.#context.memory.admits(bytes) || !this.order.join(write))
-      return this.#refuse(write, fail("tooManyRequests"));
+  async #checkSchemas(
+    write: Write,
+    progress: Progress,
+    steps: readonly SchemaStep[],
+  ): Promise<void> {
+    if (!this.#keepsPlace(write)) return this.#refuse(write, fail("tooManyRequests"));
     for (const step of steps) {
       const failure = await step();
       if (failure !== undefined) return this.#refuse(write, failure);
     }
-    if (call.isOpen) this.#decideWhenFirst(write);
+    if (write.call.isOpen) this.#examineWhenFirst(write, progress);
+  }
+
+  /** Holds the caller's later writes back while this one waits. Returns false if it may not wait. */
+  #keepsPlace(write: Write): boolean {
+    return this.#context.memory.admits(write.bytes) && this.order.join(write);
   }
 
   /** The refusal of the first put that would store an invalid policy, or one too many. */
@@ -172,7 +231,7 @@ export class PolicyGuard {
     return problems.length === 0 ? undefined : brokenPolicy(name, problems);
   }
 
-  #decide(write: Write, demands: Demands, hasWaited: boolean): void {
+  #decide(write: Write, progress: Progress, demands: Demands): void {
     let blocking: EnforcedPolicy | undefined;
     for (const [enforced, demand] of demands) {
       const { name, policy, meter } = enforced;
@@ -183,10 +242,12 @@ export class PolicyGuard {
         this.note(enforced, violation, write.call);
         return this.#refuse(write, refusal(name, violation.rule, violation.detail));
       }
-      const isBehindOthers = !hasWaited && this.#queues.get(meter)?.isEmpty === false;
+      const isBehindOthers =
+        !progress.hasWaitedForRoom && this.#queues.get(meter)?.isEmpty === false;
       if (isBlocked || (isBehindOthers && needsRoom(policy, demand))) blocking = enforced;
     }
-    if (blocking !== undefined) return this.#hold(write, blocking, demands.get(blocking)!);
+    if (blocking !== undefined)
+      return this.#hold(write, progress, blocking, demands.get(blocking)!);
     let { waiter } = write;
     for (const [enforced, demand] of demands) {
       const { policy, meter } = enforced;
@@ -220,8 +281,9 @@ export class PolicyGuard {
     return violation.rule !== "maxDelete" && meter.isStale;
   }
 
-  #hold(write: Write, enforced: EnforcedPolicy, demand: Demand): void {
-    const { member, memory, policies } = this.#context;
+  #hold(write: Write, progress: Progress, enforced: EnforcedPolicy, demand: Demand): void {
+    const { member, policies } = this.#context;
+    progress.hasWaitedForRoom = true;
     if (enforced.meter.needsCount) policies.countStale();
     const queue = this.#queues.get(enforced.meter) ?? new WaitingWrites(member);
     this.#queues.set(enforced.meter, queue);
@@ -232,11 +294,10 @@ export class PolicyGuard {
       // After a change of the policy, its old meter may never be counted again.
       isBlocked: () =>
         policies.get(key)?.enforced === enforced && this.#isBlocked(enforced, demand),
-      resume: () => this.#examine(write, "has waited"),
+      resume: () => this.#examine(write, progress),
       giveUp: () => this.#refuse(write, fail("tooManyRequests")),
     };
-    if (!memory.admits(write.bytes) || !this.order.join(write) || !queue.add(waiting))
-      waiting.giveUp();
+    if (!this.#keepsPlace(write) || !queue.add(waiting)) waiting.giveUp();
   }
 
   /** Counts and logs a violation. */

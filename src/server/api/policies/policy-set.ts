@@ -57,6 +57,8 @@ export class PolicySet {
   onCounted: (meter: Meter) => void = () => {};
   /** Called when a policy with a schema has been read. */
   onSchema: (enforced: EnforcedPolicy) => void = () => {};
+  /** Grows with each policy that is added, changed or deleted. */
+  version = 0;
   readonly #member: Member;
   readonly #store: Store;
   /** By `bytesToKey` of the key. */
@@ -204,6 +206,7 @@ export class PolicySet {
     // etcd, or writes at the same time, can store more policies than the limit. Those are ignored.
     if (before === undefined && this.size >= POLICY_LIMITS.policies) return;
     this.#index = this.#auditing = undefined;
+    this.version++;
     if (pair === undefined) return void this.#stored.delete(id);
     const name = policyNameOf(key);
     const badName = nameProblem(name);
