@@ -140,6 +140,61 @@ test("a machine that has reported and then falls silent stops counting", async (
   assert.deepEqual([isComplete, ...rows.map(({ state }) => state)], [false, "behind", "current"]);
 });
 
+test("a process that is killed and started again counts once, under any name", async (t) => {
+  const { client, machine, follow, report } = await start(t);
+  for (const newName of ["m", "other"]) {
+    const following = follow("shop", { min: 2, waitMs: 20_000 });
+    const killed = machine("m");
+    await sleep(500);
+    await killed.catchUp();
+    await until(report);
+    // The command sees the report and several renewals.
+    await sleep(6000);
+    await killed.reporter.close({ withdraw: false });
+    const restarted = machine(newName);
+    await restarted.catchUp();
+    const { isComplete, rows } = await following;
+    const states = rows.map(({ state }) => state).toSorted();
+    assert.deepEqual([isComplete, ...states], [false, "behind", "current"]);
+    await restarted.reporter.close();
+    await client.delete((await report())!.key);
+  }
+});
+
+test("machines that join one after the other make up the minimum", async (t) => {
+  const { machine, follow } = await start(t);
+  const following = follow("shop", { min: 3, waitMs: 30_000 });
+  for (const name of ["m1", "m2", "m2"]) {
+    await sleep(3000);
+    await machine(name).catchUp();
+  }
+  assert.equal((await following).isComplete, true);
+});
+
+test("a failed machine that stops is no success until it is current, but one that is behind is", async (t) => {
+  const { machine, follow, arrives } = await start(t);
+  await machine("m1").catchUp();
+  await arrives();
+  const leave = async (failure: string | undefined): Promise<void> => {
+    const { reporter } = machine("m2");
+    reporter.set({ name: "file", keys: [SHOP], failure });
+    await sleep(3000);
+    await reporter.close();
+  };
+  const followAfter = async (events: Promise<void>) => {
+    await sleep(1500);
+    const [rollout] = await Promise.all([follow("shop", { waitMs: 20_000 }), events]);
+    return [rollout.isComplete, ...rollout.rows.map(({ reason }) => reason), ...rollout.warnings];
+  };
+  assert.deepEqual(await followAfter(leave("check")), [false, "", "check; no longer reports"]);
+  const warning = "m2 was not current, and no longer reports";
+  assert.deepEqual(await followAfter(leave(undefined)), [true, "", warning]);
+  const recovery = leave("check")
+    .then(() => sleep(5000))
+    .then(() => machine("m2").catchUp());
+  assert.deepEqual(await followAfter(recovery), [true, "", ""]);
+});
+
 test("another program can report, also on a lease with a negative id", async (t) => {
   const { fixture, listed, client } = await start(t);
   const { modRevision } = (await client.get("shop/a"))!;

@@ -9,9 +9,10 @@ import {
 } from "../core/index.ts";
 import type { Read } from "../history/index.ts";
 import { RangeFollower, rangeOfSelection } from "../recipes/index.ts";
+import { Departures } from "./departures.ts";
 import { Renewals } from "./renewals.ts";
 import { REPORTS } from "./report.ts";
-import { type MachineRow, readRows } from "./rows.ts";
+import { type MachineRow, readRows, type Rows } from "./rows.ts";
 
 /** The least pause between two readings. After a slow one, the pause is as long as it was. */
 const PAUSE_MS = 100;
@@ -28,10 +29,14 @@ export interface RolloutOptions {
 }
 
 export interface Rollout {
-  /** Whether `min` machines report, and all that report are current, and are there. */
+  /**
+   * Whether `min` machines report, all that report are current and are there, and no machine has
+   * failed and then stopped reporting.
+   */
   readonly isComplete: boolean;
   /** How many processes report. Each counts as a machine. */
   readonly machines: number;
+  /** The rows of the last reading, and then those of the failed machines that no longer report. */
   readonly rows: readonly MachineRow[];
   readonly warnings: readonly string[];
 }
@@ -72,8 +77,24 @@ function asSilent(row: MachineRow): MachineRow {
 /** What is known of the machines since a watch stream has opened. A restore would break it. */
 interface Evidence {
   readonly renewals: Renewals;
-  /** The revision of the first reading. A report that was written later shows its machine, too. */
+  /** A report that was written after this revision shows its machine, too. */
   revision?: number;
+  /** The leases that were listed before any of the signs of life in this evidence. */
+  leases?: readonly string[];
+}
+
+/**
+ * Begins the evidence at its first reading, and again if the minimum is reached only with new
+ * reports. A new report may come from a restarted process, whose old report stays until its lease
+ * ends. So the other reports then need a sign of life from after the newest report was created.
+ */
+function begin(evidence: Evidence, reading: Rows, min: number): void {
+  const { revision, reportedAt, lastCreatedAt } = reading;
+  const stayed = evidence.leases?.filter((id) => reportedAt.has(id));
+  if (stayed !== undefined && (stayed.length >= min || reportedAt.size < min)) return;
+  evidence.revision = Math.max(evidence.revision ?? revision, lastCreatedAt - 1);
+  evidence.leases = [...reportedAt.keys()];
+  evidence.renewals.forget();
 }
 
 class Reader {
@@ -84,8 +105,7 @@ class Reader {
   #evidence: Evidence | undefined;
   /** Why no stream is open. */
   #failure: Error | undefined;
-  /** The machines that were not current when they were last listed, by their leases. */
-  readonly #lagging = new Map<string, string>();
+  readonly #departures = new Departures();
 
   constructor(client: Client, options: RolloutOptions, limits: () => CallContext) {
     [this.#options, this.#limits] = [options, limits];
@@ -108,20 +128,22 @@ class Reader {
   async read(): Promise<{ readonly rollout: Rollout; readonly isReported: boolean }> {
     const evidence = this.#evidence;
     const { name, min } = this.#options;
-    const { rows, revision, reportedAt, warnings } = await readRows(this.#read, name);
+    const reading = await readRows(this.#read, name);
     if (this.#failure !== undefined) throw this.#failure;
-    if (evidence !== undefined) evidence.revision ??= revision;
+    if (evidence !== undefined) begin(evidence, reading, min);
+    const { rows, reportedAt, warnings } = reading;
     const late = new Set(rows.filter(({ state }) => state !== "current").map(({ lease }) => lease));
     const isReported = reportedAt.size >= min && late.size === 0;
     const silent = await this.#silent(reportedAt, evidence, { isReported, late });
     const shown = rows.map((row) => (isReported && silent.has(row.lease) ? asSilent(row) : row));
+    const departed = this.#departures.note(shown, silent);
     const rollout = {
-      isComplete: isReported && silent.size === 0,
+      isComplete: isReported && silent.size === 0 && departed.failed.length === 0,
       machines: reportedAt.size,
-      rows: shown,
-      warnings: [...warnings, ...this.#gone(shown, reportedAt)],
+      rows: [...shown, ...departed.failed],
+      warnings: [...warnings, ...departed.warnings],
     };
-    return { rollout, isReported };
+    return { rollout, isReported: isReported && departed.failed.length === 0 };
   }
 
   /** The leases of the machines that have given no sign of life, or have since fallen silent. */
@@ -143,15 +165,5 @@ class Reader {
     await renewals.sample(isReported && unseen.length === 0 ? all : awaited, this.#limits);
     if (evidence !== this.#evidence) return new Set(all);
     return new Set([...unseen, ...all.filter((id) => renewals.of(id)?.isOverdue)]);
-  }
-
-  /** Warns of the machines whose reports have ended before they were current. */
-  #gone(rows: readonly MachineRow[], listed: ReadonlyMap<string, number>): string[] {
-    for (const lease of listed.keys()) this.#lagging.delete(lease);
-    const gone = [...this.#lagging.values()];
-    for (const { lease, machine, state } of rows) {
-      if (state !== "current") this.#lagging.set(lease, machine);
-    }
-    return gone.map((machine) => `${machine} was not current, and no longer reports`);
   }
 }

@@ -2,7 +2,8 @@
  * Which machine has which state of some keys; docs/reference/rollouts.md describes the layout. In
  * reading order: `report.ts` has the format, and `reporter.ts` keeps a machine's report. `rows.ts`
  * compares the reports with the keys. `follow.ts` repeats that until all are current, and has
- * `renewals.ts` find out whether the machines are still there.
+ * `renewals.ts` find out whether the machines are still there. `departures.ts` remembers the
+ * machines that have left before they were current.
  */
 export { followRollout, type Rollout } from "./follow.ts";
 export {

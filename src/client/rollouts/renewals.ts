@@ -43,6 +43,11 @@ export class Renewals {
     return this.#observed.get(id);
   }
 
+  /** Only the renewals after the next sample will count. */
+  forget(): void {
+    this.#observed.clear();
+  }
+
   /** Asks for each lease once. Rejects with `StatusError`. */
   async sample(ids: readonly string[], limits: () => CallContext): Promise<void> {
     const answers = pipelined(ids, async (id) => {

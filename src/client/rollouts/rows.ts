@@ -24,6 +24,8 @@ export interface Rows {
   readonly revision: number;
   /** The revision of each listed report, by its lease. */
   readonly reportedAt: ReadonlyMap<string, number>;
+  /** The revision at which the newest of the listed reports was created; 0 if there is none. */
+  readonly lastCreatedAt: number;
   /** One text for each key among the reports that is none. */
   readonly warnings: readonly string[];
 }
@@ -55,7 +57,8 @@ export async function readRows(read: Read, name: string): Promise<Rows> {
     ...verdictOf(file, present),
   }));
   const reportedAt = new Map(found.map(({ pair }) => [leaseOf(pair), pair.modRevision]));
-  return { rows, revision, reportedAt, warnings };
+  const lastCreatedAt = found.reduce((most, { pair }) => Math.max(most, pair.createRevision), 0);
+  return { rows, revision, reportedAt, lastCreatedAt, warnings };
 }
 
 const leaseOf = ({ lease }: api.KeyValue): string => BigInt.asUintN(64, lease).toString(16);
