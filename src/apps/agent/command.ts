@@ -50,15 +50,18 @@ SIGHUP makes the agent read the file again. docs/reference/agent.md has all keys
     config: required(stringFlag("the agent's file, in YAML")),
     check: boolFlag("check the file and those that it names, and end"),
     once: boolFlag("render the templates once, and end"),
+    "no-reload": boolFlag("with --once, run no reload command, as before the program's start"),
     "dry-run": boolFlag("print what --once would change, and change nothing"),
     timeout: durationFlag("time for --once and --dry-run to get their keys and services", 30_000),
   },
   run: async ({ args, context: stdout }, flags) => {
     if (args.length > 0) throw new UsageError("the agent takes no arguments, only flags");
     const { config: file, "dry-run": isDryRun } = flags;
+    const skipsReload = flags["no-reload"];
+    if (skipsReload && !flags.once && !isDryRun) throw new UsageError("--no-reload needs --once");
     if (flags.check) await check(file, stdout);
     else if (flags.once || isDryRun)
-      await runOnce(file, { isDryRun, timeoutMs: flags.timeout, stdout });
+      await runOnce(file, { isDryRun, skipsReload, timeoutMs: flags.timeout, stdout });
     else await serve(file);
   },
 });

@@ -58,6 +58,8 @@ export interface OnceOptions {
   readonly timeoutMs: number;
   /** Only print what would change. */
   readonly isDryRun: boolean;
+  /** Leave the `reload` commands to the next agent. */
+  readonly skipsReload: boolean;
   readonly stdout: Output;
   /** Ends the work early, with a failure. */
   readonly signal: AbortSignal;

@@ -24,6 +24,11 @@ export interface OnceOptions {
   readonly timeoutMs: number;
   /** Writes nothing, and runs no command. */
   readonly isDryRun?: boolean | undefined;
+  /**
+   * Does not run `reload`. Its marker stays, so the next agent runs the command before it reports
+   * the file: the program may have been running with the old file.
+   */
+  readonly skipsReload?: boolean | undefined;
   /** Gets the changes of a dry run, as a unified diff that is safe for a terminal. */
   readonly stdout: { write(text: string): unknown };
   /** Gets the warnings of the rendering. */
@@ -41,7 +46,7 @@ export async function renderOnce(
   from: Sources,
   options: OnceOptions,
 ): Promise<void> {
-  const { isDryRun = false, signal, stdout } = options;
+  const { isDryRun = false, skipsReload = false, signal, stdout } = options;
   const reading = new AbortController();
   const all = members.map((loaded) => loaded.options);
   const inputs = inputsOf(all, from, reading.signal, () => {});
@@ -54,7 +59,7 @@ export async function renderOnce(
     if (outcome.kind === "done" && isDryRun)
       stdout.write(readableLines(outcome.changes.map(diffOf).join("")));
   }
-  if (!isDryRun && errors.length < outcomes.length) {
+  if (!isDryRun && !skipsReload && errors.length < outcomes.length) {
     await batch.reload().catch((error: TargetError) => errors.push(error));
   }
   if (errors.length === 0) return;

@@ -174,6 +174,20 @@ test("--dry-run shows a template's change, --once makes it, and SIGHUP reads it 
   await until(() => readFileSync(target, "utf8") === "8 workers");
 });
 
+test("--once --no-reload checks and writes a file, and leaves its reload to the next agent", async () => {
+  await client.put("first/app.yaml", "a: 1");
+  const commands = { check: ["cp", "{file}", "checked"], reload: ["mv", "started", "told"] };
+  const templates = [{ key: "first/app.yaml", target: "out", ...commands }];
+  await using agent = new AgentProcess({ cluster, templates });
+  assert.match((await agent.run("--no-reload")).stderr, /--no-reload needs --once/);
+  assert.deepEqual(await agent.run("--once", "--no-reload"), { code: 0, stdout: "", stderr: "" });
+  for (const name of ["out", "checked"])
+    assert.equal(readFileSync(join(agent.dir, name), "utf8"), "a: 1");
+  writeFileSync(join(agent.dir, "started"), "");
+  await agent.start();
+  await until(() => existsSync(join(agent.dir, "told")));
+});
+
 test("the agent's file gives a template prefixes, variables and secret files", async () => {
   await client.put("infra/db/host", "h");
   const inputs = {
