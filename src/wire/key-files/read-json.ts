@@ -6,6 +6,8 @@ import type { Source } from "./source.ts";
 const BLANKS = /[ \t\n]*/y;
 const UNESCAPED = /[ !#-[\]-\uffff]+/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\dA-Fa-f]{4})/y;
+/** Some programs, such as those of .NET, read JSON with comments and trailing commas. */
+const STORE_AS_JSONC = "; if your program allows that, end the key in .jsonc, which is not parsed";
 
 /**
  * Sees each item of the outer lists, and says whether the tree keeps it. `list` is the list's name
@@ -80,7 +82,7 @@ class JsonReader {
     readItem();
     while (this.#take(",")) {
       const comma = this.#at - 1;
-      if (this.#peek() === bracket) this.#source.fail(comma, TRAILING_COMMA);
+      if (this.#peek() === bracket) this.#source.fail(comma, this.#withWayOut(TRAILING_COMMA));
       readItem();
     }
     if (!this.#take(bracket)) this.#expected(`a comma or ${bracket}`);
@@ -113,12 +115,16 @@ class JsonReader {
     return isThere;
   }
 
+  #withWayOut(problem: string): string {
+    return this.#source.isWhole ? problem + STORE_AS_JSONC : problem;
+  }
+
   #expected(what: string): never {
     const next = this.#peek();
     this.#source.refusePastedSpace(this.#at);
     if (this.#source.match(/NaN|-?Infinity/y, this.#at))
       this.#source.fail(this.#at, "JSON has no NaN or Infinity: put it in quotes");
-    const hint = next === "/" || next === "#" ? "; JSON has no comments" : "";
+    const hint = next === "/" || next === "#" ? this.#withWayOut("; JSON has no comments") : "";
     return this.#source.fail(this.#at, `expected ${what}${next ? hint : ", but the file ends"}`);
   }
 }
