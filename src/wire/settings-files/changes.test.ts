@@ -75,6 +75,8 @@ test("each other change of meaning is named with the way out, and without the va
     ["application.yaml", "mode: 07777", /this number/],
     [SPRING, "version: 7777.10", /this number/],
     [SPRING, "a: {versions: [7777.10]}", /this number/],
+    [SPRING, "versions: {7777.5: {url: a}}", /split at its dot/],
+    ["application.yaml", "a: [{versions: {-7777.5: {url: a}}}]", /split at its dot/],
     [{ ...SPRING, name: "a.properties" }, "a=é7777", /as Latin-1/],
   ] as const) {
     const warning = said(options, file);
@@ -88,6 +90,11 @@ test("what only Spring reads otherwise gets no warning in the files of others", 
   assert.equal(said("a.yaml", "db/port: 1.10\nmode: 022\na.b: null"), "");
   assert.equal(said("application.yaml", "quarkus: {version: 1.10, mode: 022}"), "");
   assert.equal(said("application.properties", 'a=é\nb.c=[1, 2]\nd."e/f"=1\ng[/h]=1'), "");
+});
+
+test("a name with digits gets no warning if Spring reads the same name from the keys", () => {
+  assert.equal(said(SPRING, 'a: {"1.5": b, "[2.5]": b, 1.2.3: b, 404: b}'), "");
+  assert.equal(said("a.yaml", "a: {1.5: b}"), "");
 });
 
 test("an export is imported without a warning", () => {

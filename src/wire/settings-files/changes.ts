@@ -12,7 +12,12 @@ const JSON_AS_TEXT =
   "as a property, this will be the text null or {}, since its name has dots: nest the name";
 const NUMBER_AS_TEXT =
   "Spring would spell this number otherwise, and the key has it as typed: put it in quotes";
+const DECIMAL_AS_NAME =
+  "Spring reads this number as one name, but as a property it will be split at its dot: " +
+  'write the name with quotes and brackets, as in "[1.5]"';
 
+/** Spring puts a name in brackets if YAML reads the name as a number. */
+const DECIMAL = /^[+-]?(?:\d[\d_]*\.[\d_]*|\.\d[\d_]*)(?:[Ee][+-]?\d+)?$/;
 /** Spring makes 1.1 of `1.10`. */
 const TRAILING_ZERO = /^-?\d+\.\d+0$/;
 /** Spring makes 18 of `022`, and 1000 of `1_000`. */
@@ -59,6 +64,17 @@ export function warnOfChanges(source: Source, root: Tree, audience: Audience, sa
     }
   };
   visit(root, "");
+  if (audience === "spring" || audience === "profile") warnOfDecimalNames(source, root, say);
+}
+
+/** A name in quotes is a string, which Spring splits at its dots in the file too. */
+function warnOfDecimalNames(source: Source, tree: Tree, say: Tell): void {
+  if (tree.kind === "list") for (const item of tree.items) warnOfDecimalNames(source, item, say);
+  if (tree.kind !== "map") return;
+  for (const { name, at, value } of tree.members) {
+    if (DECIMAL.test(name) && source.text.startsWith(name, at)) say(at, DECIMAL_AS_NAME);
+    warnOfDecimalNames(source, value, say);
+  }
 }
 
 /** `export` writes a list in double quotes or as a block unless `asJson` can spell it. */
