@@ -56,15 +56,23 @@ test("an import says when its own file sets one property twice", async () => {
   assert.match(await said("import - --prefix=c/", "a.b: 1\na: {b: 2}"), /both set "a.b"/);
 });
 
-test("a put says when it doubles a setting, or turns a list into a text", async () => {
-  await said("import - --prefix=d/", `${YAML}\nshop.tags: [a, b]\nrules.json: [a]`);
-  assert.match(await said("put d/shop.workers 8"), /"d\/shop\/workers" has this setting/);
-  assert.match(await said("put d/shop.hosts[0] c"), /"d\/shop\/hosts" has this setting/);
-  assert.equal(await said('put d/shop.tags ["c"]'), "");
-  assert.match(await said("put d/shop.tags", '["a", "b"]'), /list becomes a text/);
-  assert.equal(await said("put d/shop.tags", '["a", "c"]'), "");
-  assert.match(await said('put d/shop.tags ["c"]'), /text becomes a list/);
-  assert.equal(await said("put d/rules.json", '["a", "b"]'), "");
+test("a put is one request, and warns of a value that is no settings file", async () => {
+  const reads = async (): Promise<string | undefined> => {
+    const metrics = await (await fetch(`http://${member.endpoint}/metrics`)).text();
+    return /^grpc_server_started_total\{grpc_method="Range".* (\d+)$/m.exec(metrics)?.[1];
+  };
+  await said("get d/any");
+  const before = await reads();
+  assert.equal(await said("put d/web1.example.com 10.0.0.7"), "");
+  assert.equal(await said("put d/shop.tags", '["a", "b"]'), "");
+  assert.equal(await said("put d/application.yaml", "workers: 4\n"), "");
+  assert.match(
+    await said("put d/application.yaml application.yaml"),
+    /^Warning: .* name of a file/,
+  );
+  assert.equal(await said("put d/application.yaml --ignore-value"), "");
+  assert.ok(before !== undefined);
+  assert.equal(await reads(), before);
 });
 
 test("an export says when Quarkus would not find its names", async () => {
@@ -97,7 +105,6 @@ test("a user who may not read the other keys hears nothing of the look at them",
     "auth enable",
   ])
     await said(line);
-  assert.equal(await said("put i/shop.workers 8 --user=one:p"), "");
   assert.equal(await importOf("i/", "shop.workers=9", "--user=one:p"), "");
 });
 

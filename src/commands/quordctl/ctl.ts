@@ -41,8 +41,6 @@ export interface ConnectOptions {
   readonly access?: Access;
   /** Writes no log lines about failed calls: the command explains them itself. */
   readonly isQuiet?: boolean;
-  /** The method of calls that the command can do without. Their failures are never shown. */
-  readonly quietPath?: string;
   /** Leaves the sign-in to the first call, so that the command runs while the cluster is down. */
   readonly signsInLater?: boolean;
   /** As in `ClientOptions`. With it, a member without a leader refuses a sign-in at once. */
@@ -246,7 +244,6 @@ export class Ctl {
       tls: undefined,
       leaderlessMs: options.leaderlessMs,
       onFailedAttempt: (failed) => {
-        if (failed.path === options.quietPath) return;
         if (this.narrator) this.narrator.noteError(failed.error.withCode);
         else if (!options.isQuiet) this.err(report(failed));
       },

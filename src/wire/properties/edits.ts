@@ -17,18 +17,6 @@ export function blanksWarning(key: string, before: string, after: string): strin
   return `as a property of Spring or Quarkus, this ${change} its blanks, ${KEEP_WHOLE}`;
 }
 
-/**
- * For a key that is spelled as a property, such as `shop/db.hosts[0]`, the key in which YAML would
- * have stored that setting: `shop/db/hosts`.
- */
-export function nestedKeyOf(key: string): string | undefined {
-  const start = key.lastIndexOf("/") + 1;
-  const name = /^[a-z][\w.-]*(?=$|\[\d)/.exec(key.slice(start))?.[0];
-  if (start === 0 || name === undefined || FILE.test(name)) return undefined;
-  const nested = key.slice(0, start) + name.replaceAll(".", "/");
-  return nested === key ? undefined : nested;
-}
-
 function isJsonList(text: string): boolean {
   return text.trimStart().startsWith("[") && isJson(text);
 }

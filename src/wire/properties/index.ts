@@ -9,7 +9,7 @@
  * key, and `advice.ts` has what their warnings share.
  */
 export { CHECKED_KEYS_MAX, KEEP_WHOLE, someOf } from "./advice.ts";
-export { blanksWarning, nestedKeyOf } from "./edits.ts";
+export { blanksWarning } from "./edits.ts";
 export {
   ClashError,
   isStructured,

@@ -16,7 +16,7 @@ import { badArgs, callOrExit, commandDeadline, define } from "../define.ts";
 import type { AnswerLines } from "../printers/fields.ts";
 import { keyValueLines, type KeyValueStyle } from "../printers/simple.ts";
 import { messageView } from "../printers/view.ts";
-import { propertyWarning, type ReadEarlier } from "./put-property.ts";
+import { fileWarning } from "./put-file.ts";
 
 export const putFlags = {
   lease: stringFlag("delete the key when the lease with this ID ends", "0"),
@@ -43,9 +43,11 @@ date | quordctl put started`,
   run: async ({ args, context: ctl }, flags) => {
     const ttlSeconds = ctl.given("ttl") ? ttlOf(flags) : undefined;
     const request = await putRequest(args, flags, ctl.io);
+    const warning = request.ignoreValue ? undefined : fileWarning(request.key!, request.value!);
+    if (warning !== undefined) ctl.err(`Warning: ${warning}\n`);
     const deadline = await commandDeadline(ctl);
     const { kv } = await import("../../../client/core/index.ts");
-    const client = await ctl.connect(undefined, { quietPath: kv.range.path });
+    const client = await ctl.connect();
     const answer =
       ttlSeconds === undefined
         ? await callOrExit(client, kv.put, request, { deadline })
@@ -56,14 +58,6 @@ date | quordctl put started`,
         fields: (lines) => putFields(lines, answer),
       }),
     );
-    const revision = answer.header.revision - 1;
-    const earlier: ReadEarlier = (key) =>
-      client.call(kv.range, { key, revision }, { deadline }).then(
-        ({ kvs }) => kvs[0]?.value,
-        () => undefined,
-      );
-    const warning = await propertyWarning(earlier, request.key!, request.value!);
-    if (warning !== undefined) ctl.err(`Warning: ${warning}\n`);
   },
 });
 
