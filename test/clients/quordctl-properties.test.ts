@@ -93,6 +93,18 @@ test("run says when an earlier prefix's rule comes first, and checks each profil
   assert.match((await runFor("quarkus", "h/")).stderr, /would set _JAVA_OPTIONS/);
 });
 
+test("run says when --allow passes a setting of Quarkus without its value for a profile", async () => {
+  const warningsFor = async (allowed: string): Promise<string> => {
+    const words = ["run", "--for=quarkus", "--env=j/", `--allow=${allowed}`, "true"];
+    return (await run(ctlProgram("quord"), [...access, ...words])).stderr;
+  };
+  await importOf("j/", "shop.pay=test\n%prod.shop.pay=live\n%a,b.shop.tax=1\n%prod.other=1");
+  await said("import - --prefix=j/", '"%dev": {shop: {hosts: [a]}}');
+  const names = '"_A_B_SHOP_TAX", "_DEV_SHOP_HOSTS", "_PROD_SHOP_PAY"';
+  assert.match(await warningsFor("SHOP_*"), new RegExp(`^Warning: .* also allow ${names}\n$`));
+  assert.equal(await warningsFor("SHOP_*,_A_B_SHOP_*,_DEV_SHOP_*,_PROD_SHOP_*"), "");
+});
+
 test("a user who may not read the other keys hears nothing of the look at them", async () => {
   await said("import - --prefix=i/", YAML);
   for (const line of [

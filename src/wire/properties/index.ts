@@ -26,6 +26,7 @@ export {
   overlayForQuarkus,
   quarkusExportWarning,
   quarkusRunWarnings,
+  withoutProfile,
   withSingleProfiles,
 } from "./quarkus.ts";
 export { propertiesAsJson, propertyLine, writeProperties } from "./write.ts";

@@ -33,3 +33,10 @@ test("what variables cannot say gets a warning", () => {
   assert.match(said('%p.quarkus.log.category."org.Cart".level=1'), /lose their case/);
   assert.equal(said('a[0]=1 quarkus.rest-client."org.Cart".url=1 b."c.d"=1', "%p.a[0]=3"), "");
 });
+
+test("a profile whose name a variable cannot spell gets a warning", () => {
+  const said = (text: string): string => quarkusRunWarnings(layersOf([text])).join();
+  for (const text of ["%prod-eu.a[0]=1", "%dev,prod_eu.rates.eur=1", "%prodEu.a[0]=1"])
+    assert.match(said(text), /of the profile "prod.?eu", but not its lists and maps/i, text);
+  assert.equal(said("%prod,eu1.a-b[0]=1 c-d[0]=1"), "");
+});

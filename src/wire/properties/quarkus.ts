@@ -71,6 +71,11 @@ export function quarkusRunWarnings(layers: readonly (readonly Property[])[]): st
   const mixed = layers.flatMap((layer, at) =>
     itemsBeside(layer, overlayForQuarkus(layers.slice(0, at)), joined),
   );
+  // Quarkus reads `_PROD_EU_HOSTS_0_` as `%prod.eu.hosts[0]`. It finds a single value of the profile
+  // `prod-eu` only because it asks for that value by name.
+  const misread = joined
+    .map(({ name }) => PROFILES.exec(name)?.[1] ?? "")
+    .filter((profile) => /[^a-z\d]/.test(profile));
   const shown = (names: readonly string[]): string => someOf([...new Set(names)].map(quoteText));
   return [
     respelled.length > 0 &&
@@ -79,6 +84,9 @@ export function quarkusRunWarnings(layers: readonly (readonly Property[])[]): st
     mixed.length > 0 &&
       `a list for a profile does not replace the list of an earlier prefix, so ${shown(mixed)} ` +
         `still count: give both lists the same profile or none, ${KEEP_WHOLE}`,
+    misread.length > 0 &&
+      `in variables, Quarkus finds the single values of the profile ${shown(misread)}, but not its ` +
+        `lists and maps: name the profile with only small letters and digits, ${KEEP_WHOLE}`,
   ].filter((warning) => warning !== false);
 }
 
@@ -108,7 +116,8 @@ function itemsBeside(
   });
 }
 
-function withoutProfile(name: string): string {
+/** `%prod.db.url` becomes `db.url`. */
+export function withoutProfile(name: string): string {
   return name.replace(PROFILES, "");
 }
 

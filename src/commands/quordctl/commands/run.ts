@@ -154,6 +154,8 @@ async function readVariables(
   const layers: Property[][] = [];
   const respelled: string[] = [];
   const states: KeysState[] = [];
+  const warnings = new Set<string>();
+  const warn = (warning: string): void => void warnings.add(warning);
   let revision = 0;
   for (const folder of folders) {
     const listing = await list(read, prefixRange(folder), revision);
@@ -161,7 +163,7 @@ async function readVariables(
     states.push(stateOf({ prefix: bytesToAnyText(folder) }, listing.pairs));
     const entries = entriesOf(folder, listing.pairs);
     if (framework) {
-      layers.push(orInvalid(below(folder), () => framework.settingsOf(entries, naming)));
+      layers.push(orInvalid(below(folder), () => framework.settingsOf(entries, naming, warn)));
       continue;
     }
     const found = orInvalid(below(folder), () => variablesOf(entries, naming)).filter(isSetting);
@@ -174,7 +176,8 @@ async function readVariables(
   const variables =
     framework?.environmentOf(layers) ??
     new Map(layers.flat().map(({ name, value }) => [name, value]));
-  return { variables, unused, respelled, states, warnings: framework?.warningsOf(layers) ?? [] };
+  framework?.warningsOf(layers).forEach(warn);
+  return { variables, unused, respelled, states, warnings: [...warnings] };
 }
 
 /** Spring splits a variable at its commas, so the first item of `["a","b"]` would be `["a"`. */

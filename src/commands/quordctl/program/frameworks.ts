@@ -1,11 +1,12 @@
 /** How `run --for` passes settings whose names no ordinary variable can have. */
-import { anyTextToBytes, bytesToAnyText } from "../../../common/base/index.ts";
+import { anyTextToBytes, bytesToAnyText, quoteText } from "../../../common/base/index.ts";
 import {
   type Entry,
   isAllowed,
   type Naming,
   variableName,
   variablesOf,
+  type Warn,
 } from "../../../wire/key-files/index.ts";
 import {
   asQuarkusNests,
@@ -15,13 +16,16 @@ import {
   type Property,
   propertiesAsJson,
   propertiesOf,
+  propertyName,
   quarkusRunWarnings,
+  someOf,
+  withoutProfile,
   withSingleProfiles,
 } from "../../../wire/properties/index.ts";
 
 export interface Framework {
   /** The allowed settings of one prefix. Throws `KeyFileError` or `PropertyError`. */
-  settingsOf(entries: readonly Entry[], naming: Naming): Property[];
+  settingsOf(entries: readonly Entry[], naming: Naming, warn: Warn): Property[];
   /** The variables for the settings of all prefixes, of which later ones win. */
   environmentOf(layers: readonly (readonly Property[])[]): Map<string, string>;
   /** What the program gets otherwise from these variables than from a file for each prefix. */
@@ -49,11 +53,12 @@ const spring: Framework = {
 
 /** By the rule of MicroProfile Config, `%dev.hosts[0]` is `_DEV_HOSTS_0_`. */
 const quarkus: Framework = {
-  settingsOf(entries, naming) {
+  settingsOf(entries, naming, warn) {
     const nested = entries.map(({ name, value }) => ({
       name: anyTextToBytes(asQuarkusNests(bytesToAnyText(name))),
       value,
     }));
+    warnOfDroppedProfiles(nested, naming, warn);
     const properties = withSingleProfiles(propertiesOf(allowedOf(nested, naming)));
     const flat = properties.map(({ name, value }) => ({
       name: anyTextToBytes(name),
@@ -81,4 +86,17 @@ function allowedOf(entries: readonly Entry[], naming: Naming): Entry[] {
   return entries.filter(({ name }) =>
     isAllowed(variableName(bytesToAnyText(name), ANY_NAME), naming),
   );
+}
+
+/** `--allow 'SHOP_*'` passes `shop.url`, but not `%prod.shop.url`, which is `_PROD_SHOP_URL`. */
+function warnOfDroppedProfiles(entries: readonly Entry[], naming: Naming, warn: Warn): void {
+  const dropped = entries.flatMap(({ name }) => {
+    const key = bytesToAnyText(name);
+    if (!key.startsWith("%")) return [];
+    const variable = variableName(key, ANY_NAME);
+    const plain = variableName(withoutProfile(propertyName(key)), ANY_NAME);
+    return isAllowed(plain, naming) && !isAllowed(variable, naming) ? [quoteText(variable)] : [];
+  });
+  if (dropped.length === 0) return;
+  warn(`--allow passes settings without their values for a profile: also allow ${someOf(dropped)}`);
 }
