@@ -27,8 +27,12 @@ import { type HelpPage, helpPages } from "./help-pages.ts";
 const PROGRAMS = { quordctl: ctlProgram("quord"), quordutl: utlProgram("quord") } as const;
 const AT_A_TIME = 3;
 const SECONDS_MAX = 30;
-/** These run until Ctrl-C, or for a minute: their examples work if they still run after this time. */
-const LONG = /^quordctl (console|watch|lock|elect|make-mirror|check perf|lease keep-alive)$/;
+/**
+ * These run until Ctrl-C, or for half a minute or more: their examples work if they still run after
+ * this time.
+ */
+const LONG =
+  /^quordctl (console|watch|lock|elect|make-mirror|check perf|lease keep-alive|rollout)$/;
 const LONG_SECONDS = 2;
 /** The exit status of `timeout` when the time was over. */
 const STATUS_TIMEOUT = "124";

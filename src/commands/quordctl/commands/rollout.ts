@@ -14,11 +14,15 @@ Lists the machines that report on these keys as current, behind or failed.
 Agents report with "report: true", and programs with "run --restart --report".
 
 The exit status is 0 only if at least --min machines report, and all of them
-are current and renew their leases. A machine that has been gone for longer
-than its lease is not listed, so give --min the number that you expect.`,
+are current and renew their leases. A machine that fails during --wait must
+become current, even if it stops. A machine that has been gone for longer than
+its lease is not listed, so give --min the number that you expect.
+
+Name the key that you have changed. With a folder, the machines that follow its
+other keys count for --min too.`,
   example: `
-quordctl rollout shop/application.yaml --min 0
-quordctl rollout shop/ --min 0 --wait 30s --write-out=json`,
+quordctl rollout shop/application.yaml --min 3 --wait 30s
+quordctl rollout shop/application.yaml --min 3 --wait 30s --write-out=json`,
   flags: {
     min: uintFlag("how many machines must report", 1),
     wait: durationFlag("wait this long for all machines to become current", 0),
