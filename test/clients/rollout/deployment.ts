@@ -57,12 +57,12 @@ export class Deployment {
   /** The two lines of a deployment script. */
   deploy(file: string, waitSeconds: number = WAIT_SECONDS): Promise<Ran> {
     return this.shell(`quordctl put ${KEY} < ${freshFile("application.yaml", file)} &&
-      quordctl rollout shop/ --min 3 --wait ${waitSeconds}s`);
+      quordctl rollout ${KEY} --min 3 --wait ${waitSeconds}s`);
   }
 
   /** Waits for the rollout. Without `--min`, no missing machine can be what holds it up. */
   follow(): Promise<Ran> {
-    return this.shell(`quordctl rollout shop/ --wait ${WAIT_SECONDS}s`);
+    return this.shell(`quordctl rollout ${KEY} --wait ${WAIT_SECONDS}s`);
   }
 
   /** A status of 0 claims that all programs have the change, so they get no more time. */
@@ -84,7 +84,7 @@ export class Deployment {
     const end = performance.now() + 1000 * WAIT_SECONDS;
     // Each attempt gives the machines longer to show that they are there.
     for (let seconds = 2; ; seconds++, await sleep(250)) {
-      const ran = await this.shell(`quordctl rollout shop/ --command-timeout=${seconds}s`);
+      const ran = await this.shell(`quordctl rollout ${KEY} --command-timeout=${seconds}s`);
       assert.notEqual(ran.code, 0, `the status is 0 in spite of ${names}:\n${ran.stdout}`);
       const listed = new Set(ran.stdout.split("\n").map((line) => line.split(/ +/, 2).join(" ")));
       if (wanted.every((line) => listed.has(line))) {

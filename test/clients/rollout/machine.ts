@@ -44,7 +44,7 @@ export class Machine {
   /** The machine's check rejects a file that contains `not-for-NAME`. */
   async start(cluster: SecureCluster): Promise<void> {
     this.#port = await freePorts(2);
-    const guide = springGuideBlock("templates:").replace(GUIDE_PORT, `${this.#port + 1}`);
+    const guide = springGuideBlock("actuator/refresh").replace(GUIDE_PORT, `${this.#port + 1}`);
     const [entry] = parse(guide).templates;
     const reload = this.#classPath === undefined ? ["cp", this.#target, "in-force"] : entry.reload;
     const ports = cluster.members.map(({ clientUrl }) => Number(new URL(clientUrl).port));

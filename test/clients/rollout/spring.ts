@@ -24,9 +24,46 @@ export const SPRING_SCENARIOS: Scenarios = {
     await deployment.assertArrived(await deployment.deploy(fileWith("mended")), "mended");
   },
 
+  "a refresh changes no record and no plain @Value": async (deployment) => {
+    const unrefreshed = async () => (await deployment.machines[0]!.ask("/unrefreshed")).json();
+    const before = await unrefreshed();
+    assert.equal((await settingsAfter(deployment, fileWith("unseen"))).greeting, "unseen");
+    assert.deepEqual(await unrefreshed(), before);
+  },
+
+  "a part of a rejected file is applied": async (deployment) => {
+    const machine = deployment.machines[0]!;
+    const applied: boolean[] = [];
+    // The order in which Spring binds the two classes is not defined, so each gets a bad value.
+    for (const [workers, tills] of [
+      ["many", "7"],
+      ["7", "many"],
+    ]) {
+      await settingsAfter(deployment, fileWith("good"));
+      await deployment.put(`${fileWith("half", `workers: ${workers}`)}till: {count: ${tills}}\n`);
+      await deployment.assertHeldUp(deployment.machines, "failed");
+      const counts = [
+        (await machine.settings()).workers,
+        await (await machine.ask("/tills")).json(),
+      ];
+      applied.push(counts.includes(7));
+    }
+    assert.ok(applied.includes(true));
+    await deployment.assertArrived(await deployment.deploy(fileWith("whole")), "whole");
+  },
+
   "a bean with @RefreshScope fails only at its next use": async (deployment) => {
     await settingsAfter(deployment, fileWith("lazy", "limit: many"));
     assert.equal((await deployment.machines[0]!.ask("/limit")).status, 500);
+  },
+
+  "a document stays in force after its on-profile has changed": async (deployment) => {
+    const fileFor = (profile: string): string =>
+      `${fileWith("all")}---\nspring.config.activate.on-profile: ${profile}\n${fileWith("own")}`;
+    assert.equal((await settingsAfter(deployment, fileFor("default"))).greeting, "own");
+    assert.equal((await settingsAfter(deployment, fileFor("other"))).greeting, "own");
+    await Promise.all(deployment.machines.map((machine) => machine.startProgram()));
+    await deployment.assertArrived(await deployment.follow(), "all");
   },
 
   // The guide warns of this. If a newer Spring Cloud fails the scenario, the warning can go.

@@ -1,6 +1,7 @@
 package shop;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
@@ -13,7 +14,7 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** Answers with the settings that it has bound. It knows nothing of quord. */
 @SpringBootApplication
-@EnableConfigurationProperties(Shop.Settings.class)
+@EnableConfigurationProperties({Shop.Settings.class, Shop.Fixed.class, Shop.Till.class})
 @RestController
 public class Shop {
   @ConfigurationProperties("shop")
@@ -40,6 +41,46 @@ public class Shop {
 
     public Map<String, String> getRules() {
       return rules;
+    }
+  }
+
+  @ConfigurationProperties("shop")
+  public record Fixed(String greeting) {}
+
+  @ConfigurationProperties("till")
+  public static class Till {
+    private int count;
+
+    public int getCount() {
+      return count;
+    }
+
+    public void setCount(int count) {
+      this.count = count;
+    }
+  }
+
+  @RestController
+  static class Others {
+    @Value("${shop.greeting}")
+    private String plain;
+
+    private final Fixed fixed;
+    private final Till till;
+
+    Others(Fixed fixed, Till till) {
+      this.fixed = fixed;
+      this.till = till;
+    }
+
+    @GetMapping("/unrefreshed")
+    public List<String> unrefreshed() {
+      return List.of(fixed.greeting(), plain);
+    }
+
+    @GetMapping("/tills")
+    public int tills() {
+      return till.getCount();
     }
   }
 
