@@ -56,6 +56,11 @@ export interface RaftConfig {
    * The lower index is as true, and the leader goes on from there.
    */
   readonly acknowledgesOnlySent?: boolean;
+  /**
+   * If true, a leader repeats an unanswered probe without its entries. etcd's raft repeats the
+   * entries with each answer to a heartbeat. On a slow link those copies queue up behind the first.
+   */
+  readonly repeatsProbesEmpty?: boolean;
 }
 
 /** Throws an Error if the configuration is invalid. */

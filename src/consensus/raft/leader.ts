@@ -3,7 +3,7 @@ import { asConfChangeV2, readConfChange } from "./confchange.ts";
 import { describeConfChange, describeConfiguration, describeProgress } from "./describe.ts";
 import type { Progress } from "./progress.ts";
 import type { Raft } from "./raft.ts";
-import { broadcastAppend, broadcastHeartbeat, maybeSendAppend } from "./replicate.ts";
+import { broadcastAppend, broadcastHeartbeat, maybeSendAppend, repeatProbe } from "./replicate.ts";
 import {
   type ConfChange,
   type ConfChangeV2,
@@ -210,9 +210,13 @@ function resumeReplication(raft: Raft, m: Message, progress: Progress): void {
 
 function handleHeartbeatResponse(raft: Raft, m: Message, progress: Progress): void {
   progress.recentActive = true;
-  progress.paused = false;
-  if (progress.match < raft.log.lastIndex || progress.state === "probe") {
-    maybeSendAppend(raft, m.from, progress, { empty: true });
+  if (progress.state === "probe" && progress.paused && raft.config.repeatsProbesEmpty === true) {
+    repeatProbe(raft, m.from, progress);
+  } else {
+    progress.paused = false;
+    if (progress.match < raft.log.lastIndex || progress.state === "probe") {
+      maybeSendAppend(raft, m.from, progress, { empty: true });
+    }
   }
   if (raft.config.readOnly === "leaseBased" || m.context.length === 0) return;
   raft.reads.acknowledge(m.from, m.context);

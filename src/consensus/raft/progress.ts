@@ -27,8 +27,8 @@ export class Progress {
   recentActive = false;
   /**
    * While true, no append messages are sent: a probe is unanswered, the window is full, or a
-   * snapshot has just been sent. An answer to a heartbeat clears it, as does progress of the
-   * follower.
+   * snapshot has just been sent. Progress of the follower clears it. So does an answer to a
+   * heartbeat, except during a probe with `repeatsProbesEmpty`.
    */
   paused = false;
   readonly inflights: Inflights;

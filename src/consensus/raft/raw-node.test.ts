@@ -367,6 +367,39 @@ test("the outcome of a snapshot decides where its receiver is probed next", () =
   }
 });
 
+/** A leader whose probe for member 2, with the entry 2, is unanswered. */
+function probing(): { it: Member; sentAfter: (m: Partial<Message>) => number[][] } {
+  const it = leader([1n, 2n], { repeatsProbesEmpty: true });
+  const sentAfter = (m: Partial<Message>): number[][] => {
+    it.node.step(message({ type: MESSAGE_TYPE.appResp, from: 2n, to: 1n, term: 2, ...m }));
+    return settle(it).map(({ index, entries }) => [index].concat(entries.map((one) => one.index)));
+  };
+  it.node.propose([bytes("later")]);
+  assert.deepEqual(settle(it), []);
+  for (let i = 0; i < 3; i++) {
+    assert.deepEqual(sentAfter({ type: MESSAGE_TYPE.heartbeatResp }), [[1]]);
+  }
+  return { it, sentAfter };
+}
+
+test("with repeatsProbesEmpty, the entries of a slow probe are sent once", () => {
+  const { sentAfter } = probing();
+  assert.deepEqual(sentAfter({ index: 2 }), [[2, 3]]);
+  assert.deepEqual(sentAfter({ index: 1 }), []);
+});
+
+test("with repeatsProbesEmpty, the entries of a lost probe are sent again", () => {
+  assert.deepEqual(probing().sentAfter({ index: 1 }), [[1, 2, 3]]);
+});
+
+test("with repeatsProbesEmpty, a probe for compacted entries becomes a snapshot", () => {
+  const { it, sentAfter } = probing();
+  it.storage.createSnapshot(2, undefined, bytes("state"));
+  it.storage.compact(2);
+  sentAfter({ type: MESSAGE_TYPE.heartbeatResp });
+  assert.equal(it.node.status().progress.get(2n)!.state, "snapshot");
+});
+
 test("a lost message makes the leader probe before it sends more", () => {
   const it = leader([1n, 2n]);
   it.node.step(message({ type: MESSAGE_TYPE.appResp, to: 1n, from: 2n, term: 2, index: 2 }));

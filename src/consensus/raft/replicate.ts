@@ -37,6 +37,20 @@ export function maybeSendAppend(
 }
 
 /**
+ * Asks a member again whether its log matches, with an append that has no entries. The progress
+ * stays paused. If the first probe is only slow, it arrives first and its answer counts. If it was
+ * lost, the answer to this append makes the leader send the entries again.
+ */
+export function repeatProbe(raft: Raft, to: bigint, progress: Progress): void {
+  const index = progress.next - 1;
+  const logTerm = raft.log.term(index);
+  if (logTerm === undefined) return void maybeSendSnapshot(raft, to, progress);
+  const commit = raft.log.committed;
+  raft.send(message({ type: MESSAGE_TYPE.app, to, index, logTerm, commit }));
+  progress.sentCommit = commit;
+}
+
+/**
  * The next entries for a member; undefined if they are compacted. While its window is full there
  * are none, so that the leader sends an empty append now and then. The answer to that opens the
  * window even if all messages in it were lost.

@@ -20,6 +20,7 @@ const MODE = {
   asyncStorageWrites: true,
   stepDownOnRemoval: true,
   acknowledgesOnlySent: true,
+  repeatsProbesEmpty: true,
   checkQuorum: true,
 } as const;
 

@@ -73,6 +73,7 @@ export function newNode(
     asyncStorageWrites: true,
     stepDownOnRemoval: true,
     acknowledgesOnlySent: true,
+    repeatsProbesEmpty: true,
     checkQuorum: true,
     preVote: config.preVote,
     logger: raftLog(logger),

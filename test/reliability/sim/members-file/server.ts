@@ -81,6 +81,7 @@ export class Server {
       inflightMessagesMax: 2,
       asyncStorageWrites: true,
       acknowledgesOnlySent: true,
+      repeatsProbesEmpty: true,
       stepDownOnRemoval: true,
       checkQuorum: true,
       preVote: true,
