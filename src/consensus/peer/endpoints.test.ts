@@ -242,7 +242,7 @@ test("without a stream, 4 messages are posted at a time, 64 wait, and more are d
   sender.setPeer(0xan, [url]);
   const beat = messageOf({ type: MESSAGE_TYPE.heartbeat, from: 0xbn, to: 0xan, term: 1 });
   sender.send(Array<Message>(69).fill(beat));
-  assert.deepEqual(own.unreachable, [0xan]);
+  assert.deepEqual([own.unreachable, [...sender.metrics.sendFailures]], [[], [["a", 1]]]);
   await inbox.has(68);
 });
 

@@ -71,7 +71,7 @@ export class Peer {
       if (!isLinkHeartbeat(m)) receive(m);
     };
     const agent = () => (this.#agent ??= newAgent({ keepsThem: true }));
-    this.#pipeline = new Pipeline(local, this.#remote, agent);
+    this.#pipeline = new Pipeline(local, this.#remote, agent, () => this.#reportLoss());
     this.#snapshots = new SnapshotSender(local, this.#remote, agent);
     this.#readers = KINDS.map((kind) => this.#newReader(kind));
     for (const reader of this.#readers) reader.start();
@@ -110,15 +110,17 @@ export class Peer {
   }
 
   /**
-   * Queues a message, to be sent at the next `flush`. Reports the peer as unreachable if there is
-   * no space in the queue.
+   * Queues a message, to be sent at the next `flush`. Drops the message if the queue is full.
+   *
+   * A full queue does not make the peer unreachable, because raft would then send the queued
+   * entries a second time. Raft's window is smaller than a stream's queue, so a slow link makes the
+   * leader wait before the queue is full. After a dropped append, the peer refuses the next.
    */
   send(m: Message): void {
     const { msgapp, message } = this.#writers;
     const stream = m.type === MESSAGE_TYPE.app ? (msgapp ?? message) : message;
     if (stream === undefined ? this.#pipeline.send(m) : stream.write(m)) return;
     const { id } = this.#remote;
-    this.#local.inbox.reportUnreachable(id);
     this.#local.metrics.sendFailures.add(id);
     this.#local.logger.warn("dropped internal Raft message since sending buffer is full", {
       "message-type": messageName(m.type),
@@ -253,15 +255,13 @@ export class Peer {
 
   /**
    * Closes the stream to the peer, if there is one. A reset also discards what the socket has not
-   * sent yet. If messages may be lost, the peer is reported as unreachable.
+   * sent yet.
    */
   #drop(kind: StreamKind, how: "close" | "reset"): void {
     const writer = this.#writers[kind];
     if (writer === undefined) return;
     delete this.#writers[kind];
-    if (how === "reset" || writer.hasMessages) {
-      this.#local.inbox.reportUnreachable(this.#remote.id);
-    }
+    if (how === "reset" || writer.hasMessages) this.#reportLoss();
     writer[how]();
     this.#log("warn", "closed TCP streaming connection with remote peer", kind);
   }
@@ -271,8 +271,16 @@ export class Peer {
     delete this.#writers[kind];
     const { id } = this.#remote;
     this.#log("warn", "lost TCP streaming connection with remote peer", kind, { error: reason });
-    this.#local.inbox.reportUnreachable(id);
+    this.#reportLoss();
     this.#local.metrics.sendFailures.add(id);
+  }
+
+  /**
+   * Called when messages to the peer may be lost. The report makes raft send all unacknowledged
+   * entries again, so it is left out while the stream of appends is open and still has them.
+   */
+  #reportLoss(): void {
+    if (this.#writers.msgapp === undefined) this.#local.inbox.reportUnreachable(this.#remote.id);
   }
 
   #log(level: "info" | "warn", message: string, kind: StreamKind, more: object = {}): void {

@@ -7,14 +7,14 @@ import { messageOf, RecordingLogger, transportOptions } from "./testkit.ts";
 
 test("a pipeline that is full of bytes has room again when its requests have ended", async () => {
   let failures = 0;
-  const metrics = { sendFailures: { add: () => failures++ } };
-  const inbox = { reportUnreachable() {} };
+  const metrics = { sendFailures: { add() {} } };
   const options = transportOptions([], { logger: new RecordingLogger() });
-  const local = { ...options, metrics, inbox, memberId: 1n, clusterId: 2n } as unknown as Local;
+  const local = { ...options, metrics, memberId: 1n, clusterId: 2n } as unknown as Local;
   const remote = { id: 3n, urls: { pick: () => "", failed() {} } } as unknown as Remote;
-  const pipeline = new Pipeline(local, remote, () => {
+  const agent = (): never => {
     throw new Error("no connection");
-  });
+  };
+  const pipeline = new Pipeline(local, remote, agent, () => failures++);
   const large = messageOf({ type: 0, context: new Uint8Array(PIPELINE_BYTES_MAX / 4) });
   for (const round of [1, 2]) {
     // Four messages are being sent, and four wait.

@@ -25,15 +25,18 @@ export class Pipeline {
   readonly #local: Local;
   readonly #remote: Remote;
   readonly #agent: () => Agent;
+  readonly #onLoss: () => void;
   readonly #stop = new AbortController();
   readonly #waiting: Encoded[] = [];
   #waitingBytes = 0;
   #requests = 0;
 
-  constructor(local: Local, remote: Remote, agent: () => Agent) {
+  /** `onLoss` is called for each POST that fails. */
+  constructor(local: Local, remote: Remote, agent: () => Agent, onLoss: () => void) {
     this.#local = local;
     this.#remote = remote;
     this.#agent = agent;
+    this.#onLoss = onLoss;
     this.#log("started HTTP pipelining with remote peer");
   }
 
@@ -68,14 +71,14 @@ export class Pipeline {
 
   async #deliver(message: Encoded): Promise<void> {
     const { id } = this.#remote;
-    const { metrics, inbox } = this.#local;
+    const { metrics } = this.#local;
     const failure = await this.#post(message);
     if (this.#stop.signal.aborted) return;
     if (failure === undefined) {
       metrics.sentBytes.add(id, message.body.length);
       return;
     }
-    inbox.reportUnreachable(id);
+    this.#onLoss();
     metrics.sendFailures.add(id);
   }
 

@@ -26,7 +26,7 @@ test("after a snapshot has failed, the peer's next URL is used", async () => {
   const inbox = await send({ sizeBytes: 1, read: async () => {}, close: () => {} }, urls, () => {
     throw new Error("no connection");
   });
-  assert.deepEqual([urls.pick(), inbox.snapshots, inbox.unreachable], ["second", [false], [3n]]);
+  assert.deepEqual([urls.pick(), inbox.snapshots, inbox.unreachable], ["second", [false], []]);
 });
 
 test("no piece of a snapshot is overwritten while a slow connection still holds it", async () => {

@@ -70,7 +70,6 @@ export class SnapshotSender {
     }
     logger.warn("failed to send database snapshot", { ...facts, error: failure });
     urls.failed(url);
-    inbox.reportUnreachable(id);
     inbox.reportSnapshot(id, false);
     metrics.sendFailures.add(id);
     metrics.snapshotSendFailures.add(id);

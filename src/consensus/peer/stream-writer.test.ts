@@ -4,7 +4,7 @@ import { Writable } from "node:stream";
 import { test } from "node:test";
 import { MESSAGE_TYPE } from "../../wire/proto/index.ts";
 import { MessageEncoder } from "./encoders.ts";
-import { STREAM_MESSAGES_MAX, StreamWriter } from "./stream-writer.ts";
+import { StreamWriter } from "./stream-writer.ts";
 import { messageOf } from "./testkit.ts";
 
 /** A writer whose socket ends a write only at `finish`. A socket with TLS also ends it later. */
@@ -52,7 +52,7 @@ test("the buffer is reused if the write has ended before the next message", () =
   assert.equal(chunks[1]!.buffer, chunks[0]!.buffer);
 });
 
-test("a bounded number of messages wait for a full socket, and follow when it drains", () => {
+test("many small messages wait for a full socket, and follow when it drains", () => {
   const { writer, pending, chunks, finish } = slowStream();
   const data = new Uint8Array(600_000);
   writer.write(
@@ -61,12 +61,10 @@ test("a bounded number of messages wait for a full socket, and follow when it dr
   writer.flush();
   assert.ok(writer.hasMessages);
   const beat = messageOf({ type: MESSAGE_TYPE.heartbeat });
-  const taken = Array.from({ length: STREAM_MESSAGES_MAX + 1 }, () => writer.write(beat));
-  assert.equal(taken.indexOf(false), STREAM_MESSAGES_MAX);
+  const taken = Array.from({ length: 20_000 }, () => writer.write(beat));
+  assert.ok(!taken.includes(false));
   while (pending.length > 0) finish();
-  assert.ok(
-    !writer.hasMessages && Buffer.concat(chunks).length > data.length + 8 * STREAM_MESSAGES_MAX,
-  );
+  assert.ok(!writer.hasMessages && Buffer.concat(chunks).length > data.length + 8 * taken.length);
   assert.ok(writer.write(beat) && writer.hasMessages);
   writer.close();
   assert.ok(!writer.hasMessages && !writer.write(beat));

@@ -5,9 +5,10 @@ import { type Message, Writer } from "../../wire/proto/index.ts";
 import { resetConnection } from "../../wire/sockets/index.ts";
 import type { Encoder } from "./encoders.ts";
 
-/** Messages that may wait while the socket is full (etcd: `streamBufSize`). */
-export const STREAM_MESSAGES_MAX = 4096;
-/** Bytes that may wait, including those in Node's socket. */
+/**
+ * Bytes that may wait, including those in Node's socket. Unlike etcd's `streamBufSize`, no bound
+ * counts the messages: raft's window alone may have 4,096 appends, with empty ones in between.
+ */
 export const STREAM_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A chunk of this size is sent before the turn ends. */
@@ -147,7 +148,7 @@ export class StreamWriter {
 
   #isFull(): boolean {
     const queued = (this.#rest?.length ?? 0) + this.#socket.writableLength + this.#out.length;
-    return this.#messages >= STREAM_MESSAGES_MAX || queued >= STREAM_BYTES_MAX;
+    return queued >= STREAM_BYTES_MAX;
   }
 
   /**

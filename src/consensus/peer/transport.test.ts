@@ -182,8 +182,8 @@ for (const path of ["/raft", "/raft/snapshot"]) {
     const since = a.transport.activeSince(b.id);
     assert.notEqual(since, undefined);
     held[0]!.destroy();
-    await a.inbox.until(() => a.inbox.unreachable.length > 0);
-    assert.equal(a.transport.activeSince(b.id), since);
+    await until(() => [...a.transport.metrics.sendFailures].length > 0);
+    assert.deepEqual([a.transport.activeSince(b.id), a.inbox.unreachable], [since, []]);
   });
 
   test(`a peer without streams is not active when a POST to ${path} succeeds`, async () => {
@@ -423,7 +423,7 @@ const FIELDS = [
   [`X-Etcd-Cluster-ID: ${CLUSTER.toString(16)}`, "X-Raft-To: a"],
 ].flat();
 
-test("messages for a peer that does not read are dropped and reported at the bound", async () => {
+test("messages for a peer that does not read are dropped at the bound, but it stays reachable", async () => {
   const a = await start(0xan);
   const b = await start(0xbn);
   // No server has the peer's address. The peer opens a stream and does not read it.
@@ -432,17 +432,41 @@ test("messages for a peer that does not read are dropped and reported at the bou
   socket.write(`GET /raft/stream/msgapp/b HTTP/1.1\r\n${FIELDS.join("\r\n")}\r\n\r\n`);
   await once(socket, "readable");
   const data = new Uint8Array(1024 * 1024);
-  const before = a.inbox.unreachable.length;
+  const hasDropped = (): boolean =>
+    a.logger.kept.some((line) => line.startsWith("dropped internal Raft message"));
   let sent = 0;
-  while (a.inbox.unreachable.length === before && sent < 200) {
+  while (!hasDropped() && sent < 200) {
     a.transport.send([messageOf({ ...app(a, b, 1), entries: [{ ...ENTRY, data }] })]);
     sent++;
     if (sent % 8 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
   assert.ok(sent < 200, "there is no bound");
   assert.ok(sent >= STREAM_BYTES_MAX / data.length, `dropped after ${sent}`);
-  assert.ok(a.logger.kept.some((line) => line.startsWith("dropped internal Raft message")));
+  assert.deepEqual(a.inbox.unreachable, []);
   socket.destroy();
+});
+
+test("a peer is unreachable only when its stream of appends is lost, too", async () => {
+  const [a, b] = [await start(0xan), await start(0xbn)];
+  a.transport.setPeer(b.id, ["http://127.0.0.1:1"]);
+  const open = async (kind: string): Promise<Socket> => {
+    const socket = connectTo(a);
+    socket.write(`GET /raft/stream/${kind}/b HTTP/1.1\r\n${FIELDS.join("\r\n")}\r\n\r\n`);
+    await once(socket, "readable");
+    return socket;
+  };
+  const failed = (count: number): Promise<void> =>
+    until(() => [...a.transport.metrics.sendFailures][0]?.[1] === count);
+  const [appends, others] = [await open("msgapp"), await open("message")];
+  others.resetAndDestroy();
+  await failed(1);
+  // Without its stream, a heartbeat is posted, and that fails as well.
+  a.transport.send([messageOf({ type: MESSAGE_TYPE.heartbeat, from: a.id, to: b.id })]);
+  await failed(2);
+  assert.deepEqual(a.inbox.unreachable, []);
+  appends.resetAndDestroy();
+  await failed(3);
+  assert.deepEqual(a.inbox.unreachable, [b.id]);
 });
 
 const ENTRY = { type: 0, term: 3, index: 2 };

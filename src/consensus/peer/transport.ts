@@ -143,7 +143,8 @@ export class Transport implements NetworkPort {
     for (const url of urls) targetOf(url);
     if (this.#strangers.size >= STRANGERS_MAX) return;
     const remote = { id, urls: new UrlPicker(urls) };
-    this.#strangers.set(id, new Pipeline(this.local, remote, () => this.#agent));
+    const onLoss = (): void => this.local.inbox.reportUnreachable(id);
+    this.#strangers.set(id, new Pipeline(this.local, remote, () => this.#agent, onLoss));
     this.#log("added new remote peer", { "remote-peer-id": hex(id), "remote-peer-urls": urls });
   }
 
