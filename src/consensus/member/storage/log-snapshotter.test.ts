@@ -25,6 +25,7 @@ function fixture(options: object, state: object = {}) {
     state: { appliedIndex: 20, appliedTerm: 1, storedIndex: 20, members, ...state },
     storage,
     logSize,
+    node: { status: () => ({ progress: new Map() }) },
     log: {
       saveSnapshot: ({ index }: { index: number }) => step(`record ${index}`),
       release: async (index: number) => steps.push(`release ${index}`),
@@ -51,6 +52,12 @@ function fixture(options: object, state: object = {}) {
 
 const WANTED = { wantsSnapshot: true };
 
+/** The options of a leader with one follower, which has the entries up to 4. */
+function leading(state: string, next: number, more: object = {}): object {
+  const progress = new Map([[2n, { state, match: 4, next }]]);
+  return { node: { status: () => ({ progress }) }, ...more };
+}
+
 /** `first` is the first entry that stays in memory, if a record is made. */
 const TABLE: readonly [string, options: object, state: object, first?: number][] = [
   ["as many entries as the limit", {}, {}],
@@ -64,6 +71,27 @@ const TABLE: readonly [string, options: object, state: object, first?: number][]
   ["an unsendable entry before the last record", { unsendableIndex: 10 }, {}],
   ["an unsendable entry that is applied", { unsendableIndex: 20 }, {}, 21],
   ["an unsendable entry that is not applied", { unsendableIndex: 21 }, {}],
+  ["a follower that is being sent old entries", leading("replicate", 12), WANTED, 5],
+  ["a follower that was sent all old entries", leading("replicate", 13), WANTED, 13],
+  ["a follower that does not answer", leading("probe", 5), WANTED, 13],
+  [
+    "a follower that lacks more entries than the log may have",
+    leading("replicate", 12, { snapshotEntries: 7 }),
+    WANTED,
+    13,
+  ],
+  [
+    "a follower that lacks more bytes than the log may have",
+    leading("replicate", 12, { snapshotBytes: 5 * MIB, snapshotCatchUpBytes: 10 * MIB }),
+    WANTED,
+    13,
+  ],
+  [
+    "a follower that lacks an unsendable entry",
+    leading("replicate", 12, { unsendableIndex: 8 }),
+    WANTED,
+    9,
+  ],
 ];
 
 for (const [what, options, state, first] of TABLE) {

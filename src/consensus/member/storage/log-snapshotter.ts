@@ -1,7 +1,7 @@
 import { assert } from "../../../common/base/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { confStateOf, idToHex, type ClusterMember } from "../../../state/cluster/index.ts";
-import type { MemoryStorage } from "../../raft/index.ts";
+import type { MemoryStorage, RawNode } from "../../raft/index.ts";
 import type { LogSize } from "./log-size.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageCommitter } from "./page-committer.ts";
@@ -18,6 +18,7 @@ export type SnapshotData = (
 export interface LogSnapshotterOptions {
   readonly state: State;
   readonly storage: MemoryStorage;
+  readonly node: Pick<RawNode, "status">;
   readonly log: LogPort;
   readonly memberId: bigint;
   readonly logger: FullLogger;
@@ -166,7 +167,24 @@ export class LogSnapshotter {
   #catchUpFrom(snapshotIndex: number): number {
     const { snapshotCatchUpEntries, snapshotCatchUpBytes } = this.#options;
     const within = this.#logged.indexWithin(snapshotCatchUpBytes);
-    const wanted = Math.max(snapshotIndex - snapshotCatchUpEntries, within, this.#unsendableIndex);
-    return Math.min(snapshotIndex, wanted);
+    const usual = Math.max(snapshotIndex - snapshotCatchUpEntries, within);
+    const wanted = Math.min(usual, ...this.#matchesOfCatchingUp(usual));
+    return Math.min(snapshotIndex, Math.max(wanted, this.#unsendableIndex));
+  }
+
+  /**
+   * The last entry of each member that is being sent the log, and has yet to be sent the entries up
+   * to `index`. Without those entries, it would have to begin again with a snapshot. A member is
+   * left out if it lacks more than the log usually has before a record. So a member that falls
+   * further and further behind at most doubles the log in memory.
+   */
+  #matchesOfCatchingUp(index: number): number[] {
+    const { node, snapshotEntries, snapshotCatchUpEntries } = this.#options;
+    const { snapshotBytes, snapshotCatchUpBytes } = this.#options;
+    return [...node.status().progress.values()]
+      .filter(({ state, next }) => state === "replicate" && next <= index)
+      .map(({ match }) => match)
+      .filter((match) => this.#snapshotIndex - match <= snapshotEntries + snapshotCatchUpEntries)
+      .filter((match) => this.#logged.bytesAfter(match) <= snapshotBytes + snapshotCatchUpBytes);
   }
 }
