@@ -66,8 +66,11 @@ const REPORT_MS = 10_000;
 const CACHE_SHARE = 1 / 32;
 /** Spare buffers of this size are enough for the log entries, changes and pages of one commit. */
 const SPARE_BYTES_MAX = 128 * 1024 * 1024;
-/** Share of the limit for log entries that are kept for members which receive a snapshot. */
-const HELD_ENTRIES_SHARE = 1 / 2;
+/**
+ * Share of the limit for log entries that are kept for members which receive a snapshot. A small
+ * limit gives up to `smallShare`, to reach `smallBytes`.
+ */
+const HELD_ENTRIES = { share: 1 / 4, smallShare: 1 / 2, smallBytes: 256 * 1024 * 1024 } as const;
 /** With less memory than this, fewer entries of the log are kept in memory. */
 const AMPLE_BYTES = 1024 * 1024 * 1024;
 
@@ -161,7 +164,10 @@ export class MemoryGauge implements MemoryPort {
     return {
       pageCacheBytes: Math.min(pageCacheBytes, Math.floor(this.limitBytes * CACHE_SHARE)),
       memoryScale: Math.min(1, this.limitBytes / AMPLE_BYTES),
-      heldEntriesBytesMax: this.limitBytes * HELD_ENTRIES_SHARE,
+      heldEntriesBytesMax: Math.max(
+        this.limitBytes * HELD_ENTRIES.share,
+        Math.min(this.limitBytes * HELD_ENTRIES.smallShare, HELD_ENTRIES.smallBytes),
+      ),
     };
   }
 

@@ -53,8 +53,9 @@ export class Inbox implements PeerInbox {
 
   reportSnapshot(id: bigint, isOk: boolean): void {
     const { context, sentSnapshots, loop } = this.#parts();
-    sentSnapshots.sent(id, isOk);
-    context.node.reportSnapshot(id, isOk ? "finished" : "failed");
+    if (!isOk) return sentSnapshots.undelivered(id);
+    sentSnapshots.delivered(id);
+    context.node.reportSnapshot(id, "finished");
     loop.wake();
   }
 

@@ -38,8 +38,8 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
   const sleep = (ms: number): Promise<void> =>
     new Promise((wake) => sleeping.push({ untilMs: nowMs + ms, wake }));
   const pass = async (seconds: number): Promise<void> => {
-    for (let i = 0; i < seconds; i++) {
-      nowMs += 1000;
+    for (let i = 0; i < 8 * seconds; i++) {
+      nowMs += 125;
       for (const { untilMs, wake } of sleeping) if (untilMs <= nowMs) wake();
       await turn();
     }
@@ -121,9 +121,33 @@ test("after three snapshots were cancelled for space, only the next one is spare
     await send(OTHER);
     if (world.latestImage.isSpared) spared.push(attempt);
     else world.latestImage.onCancel?.();
-    snapshots.sent(OTHER, false);
+    snapshots.undelivered(OTHER);
   }
   assert.deepEqual(spared, [4, 8]);
+});
+
+test("raft learns of each failure in a row after twice the pause, until one is delivered", async () => {
+  const { snapshots, failed, send, pass } = sending();
+  const pauseSeconds = async (): Promise<number> => {
+    await send(OTHER);
+    snapshots.undelivered(OTHER);
+    let seconds = 0;
+    for (; failed.pop() === undefined && seconds < 10; seconds += 1 / 8) await pass(1 / 8);
+    return seconds;
+  };
+  for (const seconds of [1 / 8, 1 / 4, 1 / 2, 1, 2, 2]) assert.equal(await pauseSeconds(), seconds);
+  await send(OTHER);
+  snapshots.delivered(OTHER);
+  assert.equal(await pauseSeconds(), 1 / 8);
+});
+
+test("an earlier failure does not end the transfer that a new term has begun", async () => {
+  const { snapshots, failed, send, pass } = sending();
+  await send(OTHER);
+  snapshots.undelivered(OTHER);
+  await send(OTHER);
+  await pass(3);
+  assert.deepEqual(failed, []);
 });
 
 test("no snapshot goes to a member that the page file does not list, and raft learns that", async () => {
@@ -149,12 +173,12 @@ test("entries after raft's snapshot are held while one is sent, and 30 s after i
   world.position = { ...world.position, index: 70 };
   await send(LEARNER);
   assert.equal(snapshots.heldIndex, 30);
-  snapshots.sent(OTHER, true);
+  snapshots.delivered(OTHER);
   await pass(29);
   assert.equal(snapshots.heldIndex, 30);
   await pass(1);
   assert.equal(snapshots.heldIndex, 60);
-  snapshots.sent(LEARNER, false);
+  snapshots.undelivered(LEARNER);
   assert.equal(snapshots.heldIndex, Number.POSITIVE_INFINITY);
 });
 
@@ -162,7 +186,7 @@ for (const [what, fileBytes, memoryBytes, bound] of [
   ["256 MiB of entries are held for a small page file", 2 ** 20, undefined, 2 ** 28],
   [
     "more is held for a larger file, which is longer on its way (etcd#4055)",
-    2 ** 34,
+    2 ** 30,
     2 ** 31,
     2 ** 30,
   ],
@@ -200,7 +224,7 @@ test("entries that a receiver has are neither counted nor held, even if its tran
 test("entries are held for as long as a receiver makes progress, and until it has caught up", async () => {
   const { snapshots, world, pass, send } = sending();
   await send(OTHER);
-  snapshots.sent(OTHER, true);
+  snapshots.delivered(OTHER);
   // The page file stays at entry 40, as on a slow disk.
   for (const match of [40, 60, 80]) {
     world.match = match;
@@ -215,7 +239,7 @@ test("entries are held for as long as a receiver makes progress, and until it ha
 test("a leader that steps down does not hold entries again that the receiver has", async () => {
   const { snapshots, world, pass, send } = sending();
   await send(OTHER);
-  snapshots.sent(OTHER, true);
+  snapshots.delivered(OTHER);
   world.match = 90;
   await pass(1);
   world.match = 0;
@@ -242,6 +266,7 @@ async function recordWhileSending() {
     storage,
     logSize,
     sentSnapshots: snapshots,
+    node: { status: () => ({ progress: new Map() }) },
     state: { appliedIndex: 100, appliedTerm: 1, wantsSnapshot: true, members },
     pages: { durable: { index: 100 } },
     log: { saveSnapshot: async () => {}, release: async () => {} },
@@ -269,7 +294,7 @@ async function recordWhileSending() {
 // A leader whose memory is full of them refuses writes, so no later snapshot record would come.
 test("held entries leave the memory as the receiver gets them, without further writes", async () => {
   const { snapshots, world, pass, storage } = await recordWhileSending();
-  snapshots.sent(OTHER, true);
+  snapshots.delivered(OTHER);
   world.match = 50;
   await pass(1);
   assert.equal(storage.firstIndex, 51);
@@ -281,14 +306,14 @@ test("held entries leave the memory as the receiver gets them, without further w
 test("held entries leave the memory after a failure, but not those for followers that lag", async () => {
   const { snapshots, storage, appendUpTo } = await recordWhileSending();
   appendUpTo(150);
-  snapshots.sent(OTHER, false);
+  snapshots.undelivered(OTHER);
   assert.equal(storage.firstIndex, 85);
 });
 
 test("a member that is sent another snapshot soon is held for by that", async () => {
   const { snapshots, world, pass, send } = sending();
   await send(OTHER);
-  snapshots.sent(OTHER, true);
+  snapshots.delivered(OTHER);
   world.position = { ...world.position, index: 70 };
   await send(OTHER);
   await pass(30);

@@ -15,13 +15,16 @@ import type { BasicLogger, NetworkPort, TimePort } from "../ports.ts";
  */
 const STALLED = { ms: 30_000, checkMs: 1000 };
 /**
- * The entries that are kept may take this many bytes, or this share of the page file if that is
- * more. A larger file is longer on its way, so with a fixed bound a steady load could keep a member
- * from ever catching up.
+ * The entries that are kept may take this many bytes, or as many as the page file if that is more.
+ * If the writes take less than the link carries, they add fewer bytes during a transfer than the
+ * file has. If they take more, the member cannot catch up with any bound.
  */
-const HELD = { bytes: 256 * 1024 * 1024, share: 1 / 16 };
-/** The pause before raft learns that a snapshot was withheld, since it tries again at once. */
-const WITHHELD_MS = 2000;
+const HELD_BYTES = 256 * 1024 * 1024;
+/**
+ * Raft offers the next snapshot as soon as it learns of a failure, so it learns only after a pause.
+ * The pause doubles with each failure in a row. A withheld snapshot gets the longest pause.
+ */
+export const RETRY_MS = { first: 125, longest: 2000 } as const;
 /**
  * After so many snapshots to a member were cancelled for space, the next one is not. It may fill
  * the store for a while, but otherwise the member might never catch up. Those to a replica are not
@@ -38,7 +41,7 @@ export interface SentSnapshotsOptions {
   readonly logger: BasicLogger;
   readonly snapshotData: SnapshotData;
   readonly comparer: Pick<StateComparer, "maySendSnapshot">;
-  /** What the memory limit leaves for the entries that are kept, even if `HELD` allows more. */
+  /** What the memory limit leaves for the entries that are kept, even if `HELD_BYTES` allows more. */
   readonly heldEntriesBytesMax?: number | undefined;
   /** Resolves when everything applied before the call is in the durable page file. */
   readonly committed: () => Promise<void>;
@@ -71,6 +74,8 @@ export class SentSnapshots {
   readonly #held = new Map<bigint, Sending>();
   /** How many snapshots to each member were cancelled since its last whole one. */
   readonly #cancels = new Map<bigint, number>();
+  /** The pause after each member's latest failure. Raft's next offer ends a pause that still lasts. */
+  readonly #pauses = new Map<bigint, { readonly ms: number; isOver: boolean }>();
 
   constructor(options: SentSnapshotsOptions) {
     this.#options = options;
@@ -87,7 +92,7 @@ export class SentSnapshots {
    */
   releaseLargeHolds(log: Pick<LogSize, "bytesAfter">): void {
     const { db, logger, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
-    const wanted = Math.max(HELD.bytes, db.sizeInPages * db.pageSize * HELD.share);
+    const wanted = Math.max(HELD_BYTES, db.sizeInPages * db.pageSize);
     const bytesMax = Math.min(wanted, heldEntriesBytesMax);
     for (const [to, sending] of this.#held) {
       this.#advance(to, sending);
@@ -111,6 +116,8 @@ export class SentSnapshots {
     // index, so the log has to keep the entries after that index.
     const sending = { index: message.snapshot!.meta.index };
     this.#held.set(message.to, sending);
+    const pause = this.#pauses.get(message.to);
+    if (pause !== undefined) pause.isOver = true;
     this.#options.spawn(this.#send(message, sending));
   }
 
@@ -154,19 +161,37 @@ export class SentSnapshots {
   }
 
   async #withhold(to: bigint, sending: Sending): Promise<void> {
-    const { time, failed } = this.#options;
     this.#release(to, sending);
-    await time.sleep(WITHHELD_MS);
-    failed(to);
+    await this.#failAfter(to, RETRY_MS.longest);
   }
 
-  /** Called when sending has ended. After a failure, no entries are kept for the member. */
-  sent(to: bigint, isOk: boolean): void {
-    if (isOk) this.#cancels.delete(to);
+  /** Called when the member has received its snapshot. */
+  delivered(to: bigint): void {
+    this.#cancels.delete(to);
+    this.#pauses.delete(to);
     const sending = this.#held.get(to);
-    if (sending === undefined) return;
-    if (isOk) void this.#followReceiver(to, sending);
-    else this.#release(to, sending);
+    if (sending !== undefined) void this.#followReceiver(to, sending);
+  }
+
+  /**
+   * Called when a transfer has failed or was refused, for example because the member still installs
+   * an earlier snapshot. No entries are kept for the member, and raft learns of it after a pause.
+   */
+  undelivered(to: bigint): void {
+    const sending = this.#held.get(to);
+    if (sending !== undefined) this.#release(to, sending);
+    const lastMs = this.#pauses.get(to)?.ms;
+    const ms = lastMs === undefined ? RETRY_MS.first : Math.min(2 * lastMs, RETRY_MS.longest);
+    void this.#failAfter(to, ms);
+  }
+
+  /** If raft has made another offer meanwhile, it would take the report for that one's failure. */
+  async #failAfter(to: bigint, ms: number): Promise<void> {
+    const { time, failed, isStopped } = this.#options;
+    const pause = { ms, isOver: false };
+    this.#pauses.set(to, pause);
+    await time.sleep(ms);
+    if (!pause.isOver && !isStopped()) failed(to);
   }
 
   /**

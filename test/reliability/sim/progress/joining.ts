@@ -1,3 +1,4 @@
+import { RETRY_MS } from "../../../../src/consensus/member/storage/sent-snapshots.ts";
 import { HEALTH_MS } from "../../../../src/state/cluster/index.ts";
 import type { Clock } from "../cluster/clock.ts";
 import { JOINED_MS } from "../roles/plan.ts";
@@ -5,8 +6,6 @@ import type { Health } from "./health.ts";
 
 /** The founders have elected their first leader by then. */
 export const BEGIN_MS = 2000;
-/** A leader waits so long after it has withheld a replica's snapshot, see `SentSnapshots`. */
-const WITHHELD_MS = 2000;
 /** What an undisturbed replica has for its snapshot and its start, once the cluster accepts it. */
 const ATTEMPT_MS = BEGIN_MS + JOINED_MS - HEALTH_MS;
 const LOOK_MS = 50;
@@ -28,7 +27,7 @@ export async function awaitReplica(
 ): Promise<void> {
   const { clock, health } = world;
   while (replica.host === undefined) {
-    const retriedAt = health.leaderDefragmentedAt + WITHHELD_MS;
+    const retriedAt = health.leaderDefragmentedAt + RETRY_MS.longest;
     const dueAt = Math.max(HEALTH_MS, retriedAt) + ATTEMPT_MS;
     if (clock.now >= dueAt && health.during(clock.now, clock.now).length === 0) {
       return world.violate(`the replica ${replica.name} has not begun to serve`);
