@@ -132,6 +132,7 @@ const WITH_MUCH_WORK: readonly string[] = [
   "test/reliability/sim/scripted/deposed-leaders.test.ts",
   "test/reliability/sim/scripted/leases.test.ts",
   "test/reliability/sim/scripted/long-reads.test.ts",
+  "test/reliability/sim/scripted/narrow-links.test.ts",
 ];
 
 export const LONG_FILES: ReadonlySet<string> = new Set([...WITH_PROGRAMS, ...WITH_MUCH_WORK]);

@@ -1,6 +1,7 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import type { PeerProxy } from "../late/proxy.ts";
 import type { Clock } from "./clock.ts";
+import { NarrowLink } from "../links/narrow-link.ts";
 
 /** The state of the whole network. */
 export interface NetworkConditions {
@@ -43,6 +44,8 @@ export class Network {
   readonly lags = new Map<string, { readonly leastMs: number; readonly until: number }>();
   /** Each machine's one-way delay to a central site, through which the members' links lead. */
   readonly distancesMs = new Map<string, number>();
+  /** Machines whose link to the other members has a limited rate, and its two directions. */
+  readonly #narrow = new Map<string, { readonly in: NarrowLink; readonly out: NarrowLink }>();
   /** Machines whose append messages are lost, unless they are empty. */
   readonly losingEntries = new Set<string>();
   /** Called when a direction is cut. */
@@ -77,6 +80,18 @@ export class Network {
   mendAll(): void {
     for (const way of this.#cuts.keys()) this.#mendedAt.set(way, this.#clock.now);
     this.#cuts.clear();
+  }
+
+  /** Limits the rate between a machine and all other members. Returns the direction towards it. */
+  narrow(name: string, rate: { readonly mbitPerSecond: number }): NarrowLink {
+    const link = { in: new NarrowLink(this.#clock, rate), out: new NarrowLink(this.#clock, rate) };
+    this.#narrow.set(name, link);
+    return link.in;
+  }
+
+  /** The link that limits the rate in this direction, if one does. */
+  narrowLink(from: string, to: string): NarrowLink | undefined {
+    return this.#narrow.get(to)?.in ?? this.#narrow.get(from)?.out;
   }
 
   isOpen(from: string, to: string): boolean {

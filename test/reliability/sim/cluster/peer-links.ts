@@ -11,6 +11,7 @@ import type {
   StateSummary,
   SnapshotSink,
 } from "../../../../src/consensus/member/index.ts";
+import { sizeOf } from "../../../../src/consensus/member/writes/received-messages.ts";
 import { MESSAGE_TYPE, type Message } from "../../../../src/wire/proto/index.ts";
 import type { Held } from "../late/proxy.ts";
 import type { Network } from "./network.ts";
@@ -137,8 +138,20 @@ export class PeerLinks implements NetworkPort {
     network.proxy?.sent(name, message);
     const hasEntries = message.type === MESSAGE_TYPE.app && message.entries.length > 0;
     if (hasEntries && network.losingEntries.has(name)) return;
-    const bytes = copyMessage(message);
-    const held = this.#held(host, bytes, (peer) => this.#hand(peer, bytes));
+    const copy = copyMessage(message);
+    const link = network.narrowLink(name, host);
+    if (link === undefined) return this.#travel(host, copy);
+    // As in `peer/peer.ts`, appends have a stream of their own, and a full queue drops in silence.
+    const stream = `${name}>${host} ${message.type === MESSAGE_TYPE.app ? "msgapp" : "message"}`;
+    if (!link.write(stream, sizeOf(copy), () => this.#travel(host, copy))) {
+      this.#around.say(`-> ${host} ${describe(message)}, dropped`);
+    }
+  }
+
+  /** Takes a message that has left its queue to the other member. */
+  #travel(host: string, message: Message): void {
+    const { network, name } = this.#around;
+    const held = this.#held(host, message, (peer) => this.#hand(peer, message));
     if (network.proxy?.delays(message.type)) {
       this.#around.say(`-> ${host} ${describe(message)}, held`);
       return network.proxy.hold(held);
@@ -149,9 +162,9 @@ export class PeerLinks implements NetworkPort {
     const arrivals = network.arrivals(name, host, mayDouble);
     const copies = arrivals.length === 1 ? "" : ` x${arrivals.length}`;
     this.#around.say(`-> ${host} ${describe(message)}${copies}`);
-    if (arrivals.length === 0) this.#miss(to, held);
+    if (arrivals.length === 0) this.#miss(message.to, held);
     // A message that has left does not end with its sender.
-    for (const ms of arrivals) this.#around.afterAnyway(ms, () => this.#deliver(bytes, held));
+    for (const ms of arrivals) this.#around.afterAnyway(ms, () => this.#deliver(message, held));
   }
 
   #deliver(message: Message, held: Held): void {
@@ -254,10 +267,16 @@ export class PeerLinks implements NetworkPort {
     host: string,
     { peer, sink }: { readonly peer: Peer; readonly sink: SnapshotSink },
   ): Promise<boolean> {
+    const { network, name } = this.#around;
     const there = (work: () => Promise<void>, options?: { isStreamed: boolean }) =>
       this.#over(host, peer, () => work().then(() => true), options);
     for (let at = 0; at < image.sizeBytes; at += PART_BYTES) {
       const part = await readPart(image, at);
+      const link = network.narrowLink(name, host);
+      if (link)
+        await new Promise<void>((passed) =>
+          link.write(`${name}>${host} snapshot`, part.length, passed),
+        );
       if ((await there(() => sink.write(part), { isStreamed: true })) === true) continue;
       peer.arrive(() => void sink.abort());
       return false;

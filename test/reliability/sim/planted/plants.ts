@@ -10,6 +10,7 @@ import { COPIES_PLANTS } from "./copies-plants.ts";
 import { FEATURE_PLANTS } from "./feature-plants.ts";
 import { FILE_PLANT_TESTS, FILE_PLANTS } from "./file-plants.ts";
 import { DAMAGE_FOCUS, DAMAGE_PLANTS } from "./damage-plants.ts";
+import { LINK_PLANT_TESTS, LINK_PLANTS } from "./link-plants.ts";
 import { type Plant, plant } from "./plant.ts";
 import { PROGRESS_PLANTS } from "./progress-plants.ts";
 import { READ_FOCUS, READ_PLANTS } from "./read-plants.ts";
@@ -551,6 +552,7 @@ export const PLANTS: readonly Plant[] = [
   ...COPIES_PLANTS,
   ...FEATURE_PLANTS,
   ...FILE_PLANTS,
+  ...LINK_PLANTS,
   ...RELEASED_PLANTS,
 ];
 
@@ -599,6 +601,7 @@ export const FOCUS: Readonly<Record<string, string>> = {
  */
 export const FOUND_BY_TEST: Readonly<Record<string, string>> = {
   ...FILE_PLANT_TESTS,
+  ...LINK_PLANT_TESTS,
   "needs-ignored": "test/security/users/methods.test.ts",
   "nested-txn-unchecked": "test/security/users/advisories.test.ts",
   "prev-kv-unchecked": "test/security/users/advisories.test.ts",
