@@ -24,6 +24,8 @@ export const SYSTEM_PROGRAMS = {
   python3: "python3",
   strace: "strace",
   tc: "iproute2",
+  vde_switch: "vde-switch",
+  wirefilter: "vde-wirefilter",
 } as const;
 
 export type SystemProgram = keyof typeof SYSTEM_PROGRAMS;

@@ -22,6 +22,7 @@ export const SAMPLES: readonly string[] = [
   "backup --quick --seed 1",
   "corruption --quick --seed 1",
   "robustness --quick",
+  "links --quick",
   "crash --rounds 12 --seed 1",
   "managers --only pnpm-node20",
   "integration --quick",

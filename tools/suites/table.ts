@@ -74,6 +74,7 @@ export const SUITES: Groups = {
     ["stacked", "kubernetes/stacked.ts", 5, "as move, strace, root", "slow disks under kubeadm"],
     ["low-space", "kubernetes/low-space.ts", 3, "as move", "ten times the quota in updates"],
     ["cuts", "cluster/cuts.ts", 10, "etcd, root", "networks are cut and delayed"],
+    ["links", "links/main.ts", 20, "etcd, root", "members and backups catch up over slow links"],
     ["corruption", "corruption/main.ts", 15, "etcd", "200 damages to the files of members"],
     ["and-back", "cluster/and-back.ts", 1, "etcd, git", "no alarm after etcd or an earlier quord"],
     ["members-file", "members-file/main.ts", 3, "", "real processes that follow a list"],

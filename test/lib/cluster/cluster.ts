@@ -1,7 +1,7 @@
 /** Clusters of real processes. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster as ClusterApi, Maintenance } from "../api.ts";
-import { patienceMs, type Program, ClusterNode, type NodeOptions } from "./node.ts";
+import { type Bootstrap, patienceMs, type Program, ClusterNode, type NodeOptions } from "./node.ts";
 
 const AGREE_MS_MAX = 60_000;
 /** A removed member ends by itself; etcd takes up to 8 s when it has watches open. */
@@ -17,6 +17,11 @@ export interface ClusterOptions {
   readonly node?: (number: number) => Partial<NodeOptions>;
   /** Called with the value of `--initial-cluster` before the first node starts. */
   readonly beforeStart?: (initialCluster: string) => void;
+}
+
+export interface NewMember extends Partial<NodeOptions> {
+  readonly name: string;
+  readonly isLearner?: boolean;
 }
 
 export class Cluster {
@@ -110,21 +115,28 @@ export class Cluster {
   /** Adds an empty member, and starts it at once or after a while. */
   async add(
     program: Program,
-    options: {
-      readonly name: string;
-      readonly isLearner?: boolean;
-      readonly pauseMs?: number;
-    } & Partial<NodeOptions>,
+    options: NewMember & { readonly pauseMs?: number },
   ): Promise<ClusterNode> {
+    const node = await this.enlist(options);
+    if (options.pauseMs !== undefined) await sleep(options.pauseMs);
+    node.start(program, this.joining);
+    await node.serving();
+    return node;
+  }
+
+  /** The flags with which a node joins this cluster. */
+  get joining(): Bootstrap {
+    return { initialCluster: initialCluster(this.nodes), state: "existing" };
+  }
+
+  /** Adds an empty member, and does not start it. */
+  async enlist(options: NewMember): Promise<ClusterNode> {
     const node = await ClusterNode.make({ flags: this.#flags, ...options });
     const request = { peerURLs: [node.peerUrl], isLearner: options.isLearner ?? false };
     await this.#change(this.running(), (other) =>
       other.client.call(ClusterApi.method.memberAdd, request, { deadline: Date.now() + CALL_MS }),
     );
     this.nodes.push(node);
-    if (options.pauseMs !== undefined) await sleep(options.pauseMs);
-    node.start(program, { initialCluster: initialCluster(this.nodes), state: "existing" });
-    await node.serving();
     return node;
   }
 

@@ -38,13 +38,20 @@ function takeSubnet(first: number): number {
 
 export class Network {
   readonly namespaces: readonly Namespace[];
+  readonly bridge: string;
+  readonly #id: string;
   readonly #names: readonly string[];
-  readonly #bridge: string;
   #isClosed = false;
 
-  private constructor(names: readonly string[], bridge: string, namespaces: readonly Namespace[]) {
+  private constructor(
+    id: string,
+    names: readonly string[],
+    bridge: string,
+    namespaces: readonly Namespace[],
+  ) {
+    this.#id = id;
     this.#names = names;
-    this.#bridge = bridge;
+    this.bridge = bridge;
     this.namespaces = namespaces;
   }
 
@@ -61,12 +68,12 @@ export class Network {
       address: addresses[i]!,
       enter: ["ip", "netns", "exec", name],
     }));
-    const network = new Network(names, bridge, namespaces);
+    const network = new Network(id, names, bridge, namespaces);
     process.once("exit", () => network.close());
     must("addr", "add", `10.213.${third}.254/24`, "dev", bridge);
     must("link", "set", bridge, "up");
     for (const [i, name] of names.entries()) {
-      const outside = `qv${id}-${i}`;
+      const outside = network.portOf(i);
       must("netns", "add", name);
       must("link", "add", outside, "type", "veth", "peer", "name", "eth0", "netns", name);
       must("link", "set", outside, "master", bridge, "up");
@@ -75,6 +82,11 @@ export class Network {
       must("-n", name, "link", "set", "lo", "up");
     }
     return network;
+  }
+
+  /** The device on the bridge that leads to a namespace. */
+  portOf(namespace: number): string {
+    return `qv${this.#id}-${namespace}`;
   }
 
   /** Drops all packets from the namespace `from` to the namespace `to`. */
@@ -124,6 +136,6 @@ export class Network {
     if (this.#isClosed) return;
     this.#isClosed = true;
     for (const name of this.#names) ip("netns", "del", name);
-    ip("link", "del", this.#bridge);
+    ip("link", "del", this.bridge);
   }
 }
