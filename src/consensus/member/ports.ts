@@ -385,7 +385,8 @@ export interface Ports {
   /** Without it, the member never counts as starved. */
   readonly cpu?: CpuPort | undefined;
   /**
-   * Milliseconds since 1970. This clock can jump, so it gives timestamps and never measures waits.
+   * Milliseconds since 1970. This clock can jump, so it never measures waits. It gives timestamps,
+   * and shows a suspension of the machine, during which `time` stands still.
    */
   readonly wallMs: () => number;
   readonly logger: FullLogger;

@@ -169,6 +169,7 @@ class Voter {
       memberId: id,
       node: this.node,
       time: { now: () => clock.now, sleep: (ms: number) => clock.sleep(ms) },
+      wallMs: () => clock.now,
       state: { members: { list: () => ids.map((one) => ({ id: one })) } },
       network: { activeSince: () => 0 },
       logger: { info: () => {} },

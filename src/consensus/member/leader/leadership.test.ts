@@ -19,6 +19,32 @@ test("a leader that stood still doubts that it leads until a quorum has said so"
   assert.ok(leadership.isCertain);
 });
 
+test("a suspension that only the wall clock shows is a pause, also while a quorum is asked", () => {
+  const { leadership, tickAfter, wall } = newWorld({ 1: 9, 2: 9 });
+  tickAfter(100);
+  const before = leadership.pauses;
+  wall.aheadMs += 5000;
+  leadership.confirmed(before);
+  assert.ok(!leadership.isCertain);
+  leadership.confirmed(leadership.pauses);
+  assert.ok(leadership.isCertain);
+  wall.aheadMs += 5000;
+  tickAfter(100);
+  wall.aheadMs -= 5000;
+  assert.ok(!leadership.isCertain, "the wall clock was set back after the tick");
+});
+
+test("short suspensions add up to a pause", () => {
+  const { leadership, tickAfter, wall } = newWorld({ 1: 9, 2: 9 });
+  leadership.confirmed(leadership.pauses);
+  const certainties = [40, 40, 40].map((ms) => {
+    wall.aheadMs += ms;
+    tickAfter(100);
+    return leadership.isCertain;
+  });
+  assert.deepEqual(certainties, [true, true, false]);
+});
+
 test("a leader without a quorum of connections doubts it, too", () => {
   for (const [matches, isCertain] of [
     [{ 1: 9, 2: 9, 3: 9 }, true],

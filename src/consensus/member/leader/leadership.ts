@@ -10,11 +10,19 @@ import { hasQuorum, type VoterOptions } from "./voters.ts";
  */
 const PAUSE_TICKS = 3;
 
+/**
+ * The monotonic clock stands still while a machine is suspended, and the wall clock goes on. So the
+ * process also counts as paused once the two clocks have moved apart by this part of an election
+ * timeout. A shorter suspension fits into the margin of `LeaseTime.hasHeardQuorum`.
+ */
+const CLOCKS_APART = 0.1;
+
 /** Pause between two attempts to reach the leader, the same as in etcd. */
 const RETRY_MS = 50;
 
 export interface LeadershipOptions extends VoterOptions {
   readonly time: TimePort;
+  readonly wallMs: () => number;
   readonly tickMs: number;
   readonly electionMs: number;
   readonly requestTimeoutMs: number;
@@ -37,13 +45,16 @@ export class Leadership {
   #ledSince: number | undefined;
   #expectedUntil = Number.NEGATIVE_INFINITY;
   #tickedAt = 0;
-  /** How many times the process has stood still for `PAUSE_TICKS` or longer. */
+  /** How far the wall clock was ahead of the monotonic clock when the two last moved apart. */
+  #wallAheadMs: number;
+  /** How many times the process was paused, by `PAUSE_TICKS` or by `CLOCKS_APART`. */
   #pauses = 0;
   /** The value of `#pauses` when a quorum was last asked, and confirmed that this member leads. */
   #pausesConfirmed = 0;
 
   constructor(options: LeadershipOptions) {
     this.#options = options;
+    this.#wallAheadMs = options.wallMs() - options.time.now();
   }
 
   get isKnown(): boolean {
@@ -71,12 +82,25 @@ export class Leadership {
    */
   get isCertain(): boolean {
     if (!this.isOwn || !this.isBacked) return false;
-    return this.#pauses === this.#pausesConfirmed && !this.#isAfterPause;
+    const now = this.#options.time.now();
+    this.#compareClocks(now);
+    return this.#pauses === this.#pausesConfirmed && !this.#isAfterPause(now);
   }
 
-  get #isAfterPause(): boolean {
-    const { time, tickMs } = this.#options;
-    return time.now() - this.#tickedAt >= PAUSE_TICKS * tickMs;
+  #isAfterPause(now: number): boolean {
+    return now - this.#tickedAt >= PAUSE_TICKS * this.#options.tickMs;
+  }
+
+  /**
+   * Counts a pause if the clocks have moved apart. That includes a jump of the wall clock: a jump
+   * forward looks like a suspension, and a jump back can hide one.
+   */
+  #compareClocks(now: number): void {
+    const { wallMs, electionMs } = this.#options;
+    const aheadMs = wallMs() - now;
+    if (Math.abs(aheadMs - this.#wallAheadMs) < CLOCKS_APART * electionMs) return;
+    this.#wallAheadMs = aheadMs;
+    this.#pauses++;
   }
 
   /**
@@ -84,6 +108,7 @@ export class Leadership {
    * passes it to `confirmed` afterwards, so that a pause in between keeps `isCertain` false.
    */
   get pauses(): number {
+    this.#compareClocks(this.#options.time.now());
     return this.#pauses;
   }
 
@@ -97,10 +122,13 @@ export class Leadership {
 
   /** To be called with each tick of raft's clock. */
   ticked(): void {
+    // The clock is read only once, because a pause between two readings would go unnoticed.
+    const now = this.#options.time.now();
     // The pause is recorded here, because this tick runs before the messages that arrived during
     // the pause are read. Those may tell of a new leader.
-    if (this.#isAfterPause) this.#pauses++;
-    this.#tickedAt = this.#options.time.now();
+    if (this.#isAfterPause(now)) this.#pauses++;
+    this.#compareClocks(now);
+    this.#tickedAt = now;
     this.isBacked = hasQuorum(this.#options);
   }
 

@@ -34,6 +34,7 @@ export function newWorld(
   { takesOver = true, memberId = 1n, preVote = true, isWritingLog = false } = {},
 ) {
   let now = 0;
+  const wall = { aheadMs: 0 };
   let leadership: Leadership | undefined;
   const lines: string[] = [];
   const asked: bigint[] = [];
@@ -63,6 +64,7 @@ export function newWorld(
     },
     network: { activeSince: (id: bigint) => (matches[`${id}`] === undefined ? undefined : 0) },
     time,
+    wallMs: () => now + wall.aheadMs,
     logger: { info: (line: string) => lines.push(line), warn: (line: string) => lines.push(line) },
     isWritingLog: () => isWritingLog,
     ...FIXED_PARTS,
@@ -92,6 +94,7 @@ export function newWorld(
     lines,
     asked,
     now: () => now,
+    wall,
     raft,
     silence,
     tickAfter,

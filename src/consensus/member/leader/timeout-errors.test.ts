@@ -22,6 +22,7 @@ test("a timeout names the lost leader or connection that may have caused it", ()
       memberId: 1n,
       electionMs: 1000,
       time: { now: () => 5000 },
+      wallMs: () => 5000,
       state: { members: { list: () => [1n, 2n, 3n, 4n].map((id) => ({ id })) } },
       network: { activeSince: (id: bigint) => linked[Number(id) - 2] },
     } as unknown as LeadershipOptions);

@@ -43,6 +43,9 @@ export class LeaseTime {
    *    of etcd and of quord up to 1.2.0 have no time, and are taken not to be late.
    * 2. A later leader needs the vote of one of them, which that member gives after its answer.
    * 3. A new leader gives each lease its TTL and one election timeout, as etcd does too.
+   *
+   * These times are monotonic, so they leave out a suspension of the machine. The caller must also
+   * ask `Leadership.isCertain`.
    */
   get hasHeardQuorum(): boolean {
     const { time, electionMs } = this.#options;

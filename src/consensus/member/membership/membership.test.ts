@@ -51,6 +51,7 @@ function world({ checksReconfiguration = true, isStarted = true } = {}): World {
   const ofLeadership = {
     memberId: 1n,
     time,
+    wallMs: time.now,
     tickMs: 100,
     requestTimeoutMs: 1000,
     isStopped: () => false,

@@ -77,19 +77,42 @@ export class Server implements Peer {
   readonly #random: Prng;
   readonly #log: string[] = [];
   #server!: KvServer;
+  /** While the server is suspended: since when, and the timers that have become due. */
+  #suspension: { readonly since: number; readonly due: (() => void)[] } | undefined;
+  #suspendedMs = 0;
 
   constructor(number: number, cluster: Cluster) {
     this.name = `s${number}`;
     this.#cluster = cluster;
     this.#random = new Prng(number);
-    const { clock, sleep, setup } = cluster;
+    const { clock, setup } = cluster;
+    const sleep = (ms: number): Promise<void> => new Promise((resolve) => this.#after(ms, resolve));
     this.time = {
-      now: () => clock.now,
+      now: () => (this.#suspension?.since ?? clock.now) - this.#suspendedMs,
       turnIsSpent: () => setup.hasShortSlices === true,
       nextTurn: () => sleep(0.01),
-      soon: (work) => clock.after(0, work),
+      soon: (work) => this.#after(0, work),
       sleep,
     };
+  }
+
+  /** Stops this server's timers and both of its clocks, until the result is called. */
+  suspend(): () => void {
+    const { clock } = this.#cluster;
+    const suspension = { since: clock.now, due: [] as (() => void)[] };
+    this.#suspension = suspension;
+    return () => {
+      this.#suspendedMs += clock.now - suspension.since;
+      this.#suspension = undefined;
+      for (const work of suspension.due) clock.after(0, work);
+    };
+  }
+
+  #after(ms: number, work: () => void): void {
+    this.#cluster.clock.after(ms, () => {
+      if (this.#suspension === undefined) work();
+      else this.#suspension.due.push(work);
+    });
   }
 
   get member(): Member {
