@@ -37,7 +37,7 @@ function proposed(data: Uint8Array): Uint8Array {
 /** A member that has become the leader of term 5 at time 0. */
 function newLeader() {
   const stepped: Message[] = [];
-  const is = { now: 0, isBlocking: false };
+  const is = { now: 0, wallMs: LEADER_MS, isBlocking: false };
   const node = {
     status: () => ({ term: 5, softState: { role: "leader", lead: 1n }, leadTransferee: 0n }),
     step: (m: Message) => void stepped.push(m),
@@ -45,7 +45,7 @@ function newLeader() {
   const forwarded = new ForwardedProposals({
     node,
     time: { now: () => is.now },
-    wallMs: () => LEADER_MS,
+    wallMs: () => is.wallMs,
     electionMs: 1000,
     diskMonitor: is,
   });
@@ -64,6 +64,15 @@ test("a new leader takes proposals of the term before only at first, and older o
   is.now = lateProposalMs(1000);
   for (const term of [0, 3, 4, 5]) forward(term);
   assert.deepEqual(terms(), [0, 5]);
+});
+
+test("a new leader that was suspended takes no more proposals of the term before", () => {
+  for (const wallMoveMs of [lateProposalMs(1000), -3_600_000]) {
+    const { forward, is, terms } = newLeader();
+    is.wallMs += wallMoveMs;
+    for (const term of [0, 4, 5]) forward(term);
+    assert.deepEqual(terms(), [0, 5]);
+  }
 });
 
 test("a leader whose disk blocks keeps proposals out of its log until the disk is back", () => {

@@ -41,8 +41,8 @@ export class ForwardedProposals {
   readonly #waitMs: number;
   readonly #lateMs: number;
   readonly #diskMonitor: Pick<DiskMonitor, "isBlocking">;
-  /** The latest term with a leader, and since when this member has known that leader. */
-  #led = { term: 0, since: 0 };
+  /** The latest term with a leader, and since when this member has known it, on both clocks. */
+  #led = { term: 0, since: 0, sinceWallMs: 0 };
   #waiting: { readonly message: Message; readonly until: number }[] = [];
   #waitingBytes = 0;
   /**
@@ -97,7 +97,16 @@ export class ForwardedProposals {
     const { term } = this.#node.status();
     if (logTerm === 0 || logTerm >= term) return false;
     if (logTerm < term - 1) return true;
-    return this.#led.term === term && this.#time.now() - this.#led.since >= this.#lateMs;
+    return this.#led.term === term && this.#ledMs >= this.#lateMs;
+  }
+
+  /**
+   * How long the leader has been known, at most. Only the wall clock shows a suspension of this
+   * machine. A jump of that clock ends the time for late proposals early, which is safe.
+   */
+  get #ledMs(): number {
+    const { since, sinceWallMs } = this.#led;
+    return Math.max(this.#time.now() - since, Math.abs(this.#wallMs() - sinceWallMs));
   }
 
   /**
@@ -137,7 +146,7 @@ export class ForwardedProposals {
     const now = this.#time.now();
     const { term, softState, leadTransferee } = this.#node.status();
     if (softState.lead === NONE) return;
-    if (term !== this.#led.term) this.#led = { term, since: now };
+    if (term !== this.#led.term) this.#led = { term, since: now, sinceWallMs: this.#wallMs() };
     if (leadTransferee !== NONE || this.#isBlocked) return;
     const waiting = this.#waiting;
     this.#waiting = [];
