@@ -29,6 +29,7 @@ export const SAMPLES: readonly string[] = [
   "readme",
   "sim --churn --features= --seconds 10 --seeds 18",
   "sim --kinds refuse --seconds 20 --seeds 6",
+  "sim --kinds suspend,wallJump --seconds 20 --seeds 4",
   "sim --copies --seeds 30",
   "sim-member --random --rounds 300 --seed 1",
   "sim-members --seeds 150",

@@ -3,6 +3,7 @@ import type { Damages } from "../damage/damages.ts";
 import { isDamage } from "../damage/plan.ts";
 import { PeerProxy } from "../late/proxy.ts";
 import { refusePeers } from "../late/refusal.ts";
+import { suspendLeader } from "../late/suspension.ts";
 import { endOf } from "../progress/plan.ts";
 import { type Load, perform } from "./client.ts";
 import { Dialer } from "./dialer.ts";
@@ -106,6 +107,8 @@ export class Faults {
         return void this.#depose(fault);
       case "refuse":
         return void refusePeers(this.#cluster, this.#load, fault);
+      case "suspend":
+        return void suspendLeader(this.#cluster, this.#load, fault);
       case "pauseOfAll":
         for (const { clock } of this.#cluster.machines) clock.freeze(ms, "goes");
         return;

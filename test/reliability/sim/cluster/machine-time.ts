@@ -48,7 +48,8 @@ export class MachineClock {
   }
 
   /**
-   * Pauses the machine. Its clock goes on, or stands still like that of a paused virtual machine.
+   * Pauses the machine. Its monotonic clock goes on, or stands still like that of a suspended
+   * machine. Its wall clock always goes on.
    */
   freeze(ms: number, clock: "goes" | "stands"): void {
     const shown = this.now();

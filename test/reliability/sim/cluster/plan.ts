@@ -31,6 +31,8 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "depose"; readonly who: Who }
   /** The others take a live leader for dead, see `refusePeers`. */
   | { readonly kind: "refuse"; readonly isSlowFirst: boolean }
+  /** The leader's machine is suspended until its leases have ended, see `suspendLeader`. */
+  | { readonly kind: "suspend"; readonly wallJumpMs: number }
   | { readonly kind: "flap"; readonly who: Who }
   | { readonly kind: "storm"; readonly conditions: NetworkConditions }
   | { readonly kind: "clientsCut"; readonly who: Who }
@@ -215,10 +217,10 @@ function drawFaults(
   return faults;
 }
 
-/** Only a third of the seeds get "depose", because it rules out `fastLeaseKeepAlive`. */
+/** Each seed has one of the ways in which a leader is replaced without noticing. */
 function drawDeposals(seed: number, machines: number, ms: number): Fault[] {
   const random = new Prng(seed ^ 0xde90);
-  const kind = random.oneIn(3) ? "depose" : "refuse";
+  const kind = (["depose", "refuse", "suspend"] as const)[random.below(3)]!;
   const times = Array.from({ length: 3 }, () => 1500 + random.below(ms));
   return times.filter((at) => at < ms).map((at) => drawFault(random, kind, machines, at));
 }
@@ -298,6 +300,10 @@ export function drawFault(random: Prng, kind: Fault["kind"], machines: number, a
     case "refuse":
       // The leader steps down within two election timeouts.
       return { ...base, kind, ms: 1500, isSlowFirst: random.oneIn(2) };
+    case "suspend":
+      // An election, the extension, the TTL and the revoke take up to three seconds. No jump undoes
+      // that time, because nothing is promised if both clocks seem to have stood still.
+      return { ...base, kind, ms: 3200, wallJumpMs: [0, 0, 60_000, -60_000][random.below(4)]! };
     case "crashAt": {
       const of = PLACES[random.below(PLACES.length)]!;
       return { ...base, kind, who, of, isKill: random.oneIn(4) };

@@ -1,6 +1,7 @@
 const ORDINARY = "sim --seeds 10";
 const CHURN = "sim --churn --features= --seconds 10 --seeds 18";
 const LEASES = "sim --kinds refuse --seconds 20 --seeds 6";
+const SUSPENSIONS = "sim --kinds suspend,wallJump --seconds 20 --seeds 4";
 const COPIES = "sim --copies --seeds 30";
 
 /**
@@ -8,6 +9,9 @@ const COPIES = "sim --copies --seeds 30";
  * part of CI that must find it: a line of `tools/suites/samples.ts`, or a file of `npm test`.
  */
 export const FOUND_IN_CI: Readonly<Record<string, string>> = {
+  // Fixed after 1.3.0.
+  "suspension-unnoticed": SUSPENSIONS,
+  "suspension-hidden-by-jump": SUSPENSIONS,
   // Fixed after 1.2.0.
   "late-answer-trusted": LEASES,
   "ids-from-wall-clock": "src/consensus/member/reads/restart.test.ts",

@@ -3,6 +3,20 @@ import { type Plant, plant } from "./plant.ts";
 
 export const RELEASED_PLANTS: readonly Plant[] = [
   plant(
+    "suspension-unnoticed",
+    "a leader that wakes from a suspension renews a lease that has ended",
+    "consensus/member/leader/leadership.ts",
+    "const aheadMs = wallMs() - now;",
+    "const aheadMs = 0;",
+  ),
+  plant(
+    "suspension-hidden-by-jump",
+    "a leader renews an ended lease if its wall clock was set back during the suspension",
+    "consensus/member/leader/leadership.ts",
+    "Math.abs(aheadMs - this.#wallAheadMs)",
+    "aheadMs - this.#wallAheadMs",
+  ),
+  plant(
     "late-answer-trusted",
     "a deposed leader renews leases while late answers to its heartbeats arrive",
     "consensus/member/leases/lease-time.ts",

@@ -96,13 +96,9 @@ function gatesOf(plan: Plan, own: Own): Partial<Record<GateName, boolean>> {
   // In an old cluster, a member without this gate would not clear the checkpoints that it forgot.
   const hasCheckpoints =
     hasFeature(plan, "checkpoints") && (isOldCluster(plan) || own(true, true, true, false));
-  // A leader whose clock stood still while it was paused does not notice the pause.
-  const stopsClocks = plan.faults.some(
-    (fault) => fault.kind === "depose" || (fault.kind === "pause" && fault.clock === "stands"),
-  );
   return {
     CompactHashCheck: own(true, false),
-    FastLeaseKeepAlive: !stopsClocks && own(true, true, false),
+    FastLeaseKeepAlive: own(true, true, false),
     InitialCorruptCheck: plan.settings.checksInitially,
     LeaseCheckpoint: hasCheckpoints,
     LeaseCheckpointPersist: hasCheckpoints && own(plan.seed % 8 === 0, true, false),
