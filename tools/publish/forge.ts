@@ -5,6 +5,7 @@ import { QUORD_VERSION } from "../../src/common/command-line/version.ts";
 import { sha256 } from "../release/system.ts";
 import type { Sums } from "./files.ts";
 import { request } from "./http.ts";
+import { installSpec, NPM_NAME } from "./npm-name.ts";
 import { type Names, setting, TAG } from "./settings.ts";
 import { conflict, type Plan, type Target } from "./upload.ts";
 import { isStable } from "./versions.ts";
@@ -162,7 +163,7 @@ function notesOf({ source, image, chart }: Names): string {
     "```sh",
     `docker pull ${image}:${TAG}`,
     `helm install store oci://${chart} --version ${QUORD_VERSION}`,
-    `npm install --global quord@${QUORD_VERSION}`,
+    `npm install --global ${installSpec(NPM_NAME, QUORD_VERSION)}`,
     "```",
   ].join("\n");
 }

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { writeTree } from "../release/system.ts";
+import { escapedName, NPM_NAME } from "./npm-name.ts";
 import { NpmPackage } from "./npm.ts";
 
 process.env["NPM_REGISTRY"] = "https://127.0.0.1";
@@ -17,11 +18,11 @@ function mockExchange(t: TestContext, status: number): void {
     const login = new Headers(init.headers).get("authorization");
     const call = `${init.method ?? "GET"} ${url.replace("https://127.0.0.1", "")} ${login}`;
     switch (call) {
-      case "GET /quord?write=true null":
+      case `GET /${escapedName(NPM_NAME)}?write=true null`:
         return Response.json({ versions: { "0.0.0": {} } });
       case "GET /identity?api-version=2&audience=npm%3A127.0.0.1 Bearer runner":
         return Response.json({ value: "workflow" });
-      case "POST /-/npm/v1/oidc/token/exchange/package/quord Bearer workflow":
+      case `POST /-/npm/v1/oidc/token/exchange/package/${escapedName(NPM_NAME)} Bearer workflow`:
         return Response.json({}, { status });
       default:
         return assert.fail(call);

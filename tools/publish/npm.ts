@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { QUORD_VERSION } from "../../src/common/command-line/version.ts";
 import { run, writeTree } from "../release/system.ts";
 import { request } from "./http.ts";
+import { escapedName, NPM_NAME } from "./npm-name.ts";
 import { checkTrustedPublisher } from "./rights.ts";
 import { setting, toolEnvironment } from "./settings.ts";
 import { conflict, type Plan, type Target } from "./upload.ts";
@@ -16,7 +17,7 @@ interface Packument {
 }
 
 export class NpmPackage implements Target {
-  readonly name: string = `quord@${QUORD_VERSION}`;
+  readonly name: string = `${NPM_NAME}@${QUORD_VERSION}`;
   readonly #registry = setting("NPM_REGISTRY");
   /** With a workflow's identity, npm signs the provenance, and a trusted publisher needs no token. */
   readonly #hasIdentity = Boolean(process.env["ACTIONS_ID_TOKEN_REQUEST_URL"]);
@@ -71,7 +72,11 @@ export class NpmPackage implements Target {
 
   async #packument(): Promise<Packument> {
     // npm itself asks in this way when a cached answer will not do.
-    const response = await request(`${this.#registry}/quord?write=true`, {}, 404);
+    const response = await request(
+      `${this.#registry}/${escapedName(NPM_NAME)}?write=true`,
+      {},
+      404,
+    );
     return response.ok ? ((await response.json()) as Packument) : {};
   }
 

@@ -8,6 +8,7 @@ import { CHART, needHelm } from "../../test/packaging/deploy/helm.ts";
 import { run } from "../release/system.ts";
 import { tar } from "../release/tar.ts";
 import { builtFiles, CHART_FILE, checkedSums, imageLine, NPM_FILE, sumOf, SUMS } from "./files.ts";
+import { NPM_NAME } from "./npm-name.ts";
 import type { Names } from "./settings.ts";
 
 /** Both npm and helm give their output this name, if their manifests have the right version. */
@@ -20,21 +21,24 @@ export function pack(dir: string, names: Names): void {
     return console.log(`${dir} is packed already`);
   }
   checkedSums(dir, builtFiles(dir));
-  packNpm(join(dir, NPM_FILE), names);
+  packNpm(join(dir, NPM_FILE), { name: NPM_NAME, source: names.source });
   packChart(join(dir, CHART_FILE), names);
   const lines = [NPM_FILE, CHART_FILE].map((name) => `${sumOf(dir, name)}  ${name}\n`);
   appendFileSync(join(dir, SUMS), lines.join(""));
   console.log(`packed ${NPM_FILE} and ${CHART_FILE} for ${names.source}`);
 }
 
-/** npm's provenance needs `repository`. It is added to the tarball, so the checkout stays clean. */
-function packNpm(out: string, { source }: Names): void {
+/**
+ * Writes the npm package under `name`, with the `repository` that npm's provenance needs. Both are
+ * set only in the tarball, so the checkout stays clean.
+ */
+export function packNpm(out: string, { name, source }: { name: string; source: string }): void {
   const cwd = freshDir();
   run(["npm", "pack", "--ignore-scripts", `--pack-destination=${cwd}`], { cwd: ROOT });
   const paths = run(["tar", "-xpvf", PACKED], { cwd }).trimEnd().split("\n");
   const repository = { type: "git", url: `git+${source}.git` };
   edit(join(cwd, "package/package.json"), (text) => {
-    return `${JSON.stringify({ ...JSON.parse(text), repository }, undefined, 2)}\n`;
+    return `${JSON.stringify({ ...JSON.parse(text), name, repository }, undefined, 2)}\n`;
   });
   tar(cwd, ["--create", "--gzip", "--format=ustar", "--file", out, ...paths]);
 }

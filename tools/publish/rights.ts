@@ -1,5 +1,6 @@
 /** Requests that need the right to publish, and publish nothing. */
 import { request } from "./http.ts";
+import { escapedName, NPM_NAME } from "./npm-name.ts";
 import { ociLogin, setting } from "./settings.ts";
 
 /**
@@ -42,11 +43,12 @@ export async function checkTrustedPublisher(registry: string): Promise<void> {
   const authorization = `Bearer ${setting("ACTIONS_ID_TOKEN_REQUEST_TOKEN")}`;
   const response = await request(url.href, { headers: { authorization } });
   const { value: identity } = (await response.json()) as { value: string };
-  const exchange = `${registry}/-/npm/v1/oidc/token/exchange/package/quord`;
+  const exchange = `${registry}/-/npm/v1/oidc/token/exchange/package/${escapedName(NPM_NAME)}`;
   try {
     await request(exchange, { method: "POST", headers: { authorization: `Bearer ${identity}` } });
   } catch (error) {
-    throw explained("npm has not accepted this workflow as the trusted publisher of quord", error);
+    const problem = `npm has not accepted this workflow as the trusted publisher of ${NPM_NAME}`;
+    throw explained(problem, error);
   }
 }
 

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { NPM_NAME } from "../../../tools/publish/npm-name.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { needHelm } from "../deploy/helm.ts";
 import { Checkout } from "./checkout.ts";
@@ -54,7 +55,7 @@ function latest(): string[] {
   return [
     annotations["org.opencontainers.image.version"],
     /^version: (.*)/m.exec(registries.sh(`${needHelm()} show chart oci://${CHART}`))![1],
-    registries.sh("npm view quord version"),
+    registries.sh(`npm view ${NPM_NAME} version`),
   ];
 }
 

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
 import { QUORD_VERSION } from "../../../src/common/command-line/version.ts";
+import { installSpec, NPM_NAME } from "../../../tools/publish/npm-name.ts";
 import { HOST, releaseName } from "../../../tools/release/platforms.ts";
 import { writeTree } from "../../../tools/release/system.ts";
 import { ROOT } from "../../lib/binaries.ts";
@@ -80,15 +81,17 @@ test("npm installs a package that serves, and differs only by naming its reposit
   await assertServes(join(prefix, "bin"));
   const { repository, ...rest } = readJson(prefix, "lib/node_modules/quord/package.json");
   assert.equal(repository.url, `git+${SOURCE}.git`);
-  assert.equal(registries.sh("npm view quord repository.url"), repository.url);
-  assert.equal(JSON.stringify(rest), JSON.stringify(readJson(ROOT, "package.json")));
+  assert.equal(registries.sh(`npm view ${NPM_NAME} repository.url`), repository.url);
+  const expected = { ...readJson(ROOT, "package.json"), name: NPM_NAME };
+  assert.equal(JSON.stringify(rest), JSON.stringify(expected));
 });
 
 // npm shortens `bin` in the registry's record, so these may start other files than from a tarball.
 test("pnpm and Bun install commands that serve, and the libraries", async () => {
   for (const manager of [needNpmProgram("pnpm"), runtimeProgram("bun")]) {
     const project = writeTree({ "package.json": "{}" });
-    registries.sh(`${manager} add quord --registry=$npm_config_registry`, project);
+    const spec = installSpec(NPM_NAME, "latest");
+    registries.sh(`${manager} add ${spec} --registry=$npm_config_registry`, project);
     await assertServes(join(project, "node_modules/.bin"));
     const script = `node --print 'typeof require("quord/client").connect'`;
     assert.equal(registries.sh(script, project), "function");

@@ -6,6 +6,7 @@ import { randomUUID } from "node:crypto";
 import { dirname, join } from "node:path";
 import { setDefaultCACertificates } from "node:tls";
 import { request } from "../../../tools/publish/http.ts";
+import { escapedName, NPM_NAME } from "../../../tools/publish/npm-name.ts";
 import { run } from "../../../tools/release/system.ts";
 import { Daemon, freshFile } from "../../lib/daemon.ts";
 import { Pki } from "../../lib/pki.ts";
@@ -92,7 +93,7 @@ export class Registries {
 
   /** The versions of the npm package by their tags; undefined if there is no package. */
   async npmTags(): Promise<unknown> {
-    const response = await request(`${NPM}/quord`, {}, 404);
+    const response = await request(`${NPM}/${escapedName(NPM_NAME)}`, {}, 404);
     return ((await response.json()) as Record<string, unknown>)["dist-tags"];
   }
 
@@ -144,7 +145,7 @@ export class Registries {
       https: { key: this.#pki.path("server.key"), cert: this.#pki.path("server.crt") },
       storage: freshDir(),
       auth: { htpasswd: { file: join(freshDir(), "htpasswd") } },
-      packages: { quord: { access: "$all", publish: USER } },
+      packages: { [NPM_NAME]: { access: "$all", publish: USER } },
       web: { enable: false },
     };
     const file = freshFile("config.yaml", JSON.stringify(config));
