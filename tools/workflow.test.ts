@@ -73,6 +73,17 @@ test("the script waits an hour for npm's scan, and its job has time left for the
   assert.ok(publish["timeout-minutes"] >= waitMinutes + 30);
 });
 
+// The owner of an action can move a tag to other code, which would then run with our rights.
+test("each action of another repository is pinned to one commit, with its version", () => {
+  const files = globSync("**/*.{yml,yaml}", { cwd: join(ROOT, ".github") });
+  const uses = files.flatMap((file) => read(file).match(/(?<=\buses: ).*/g) ?? []);
+  const foreign = new Set(uses.filter((one) => !one.startsWith("./")));
+  assert.ok(foreign.size > 0);
+  for (const one of foreign) assert.match(one, /^[\w./-]+@[\da-f]{40} # v\d+\.\d+\.\d+$/);
+  const names = [...foreign].map((one) => one.split("@")[0]);
+  assert.deepEqual(names, [...new Set(names)], "an action has two different pins");
+});
+
 test("the files that the workflows name exist", () => {
   const files = ["workflows/nightly.yml", "workflows/release.yml", "actions/machine/action.yml"];
   const text = files.map(read).join("");

@@ -22,7 +22,7 @@ jobs:
     outputs:
       runs: ${{ steps.list.outputs.runs }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       - id: list
@@ -42,7 +42,7 @@ jobs:
       # Some checks keep their data in /dev/shm, which has 64 MiB by default.
       options: --privileged --init --shm-size=8g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           fetch-depth: 0
           persist-credentials: false

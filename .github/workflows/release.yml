@@ -25,7 +25,7 @@ jobs:
       # Some checks keep their data in /dev/shm, which has 64 MiB by default.
       options: --privileged --init --shm-size=8g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       - run: node tools/publish/main.ts check
@@ -38,7 +38,7 @@ jobs:
           DEBEMAIL: ${{ vars.DEBEMAIL }}
       - run: npm run suite -- release-check release 2>&1 | node tools/suites/skips.ts
       - run: node tools/publish/main.ts pack release
-      - uses: actions/upload-artifact@v7
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: release
           path: release
@@ -61,10 +61,10 @@ jobs:
       # npm knows this workflow as a trusted publisher by its identity, and needs no token.
       id-token: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with:
           name: release
           path: release
@@ -73,7 +73,7 @@ jobs:
         env:
           GITHUB_TOKEN: ${{ github.token }}
       # SHA256SUMS, and each file that it lists.
-      - uses: actions/attest-build-provenance@v3
+      - uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
         with:
           subject-path: release/*
       - run: NPM_REGISTRY=$(npm config get registry) node tools/publish/main.ts upload release
