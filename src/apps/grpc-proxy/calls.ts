@@ -1,7 +1,7 @@
 /** What all calls through the proxy have in common. */
 import type { GrpcStatus, ServerCall } from "../../wire/grpc/index.ts";
 import { type CallContext, StatusError } from "../../client/core/index.ts";
-import { malformed } from "../../server/api/index.ts";
+import { malformed, STREAM_MALFORMED } from "../../server/api/index.ts";
 
 const PASSED_ON = ["client-api-version", "traceparent", "tracestate"];
 
@@ -35,4 +35,9 @@ export function contextOf(call: ServerCall): CallContext {
 /** The status that ends a call after an error. Rethrows errors that are bugs. */
 export function statusOf(error: unknown): GrpcStatus {
   return error instanceof StatusError ? error : malformed(error);
+}
+
+/** Like `statusOf`, for a call with a stream of requests. */
+export function streamStatusOf(error: unknown): GrpcStatus {
+  return error instanceof StatusError ? error : malformed(error, STREAM_MALFORMED);
 }

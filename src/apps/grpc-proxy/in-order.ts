@@ -1,6 +1,6 @@
 import type { GrpcStatus } from "../../wire/grpc/index.ts";
 import { fail } from "../../wire/proto/index.ts";
-import { statusOf } from "./calls.ts";
+import { streamStatusOf } from "./calls.ts";
 
 /** Requests of one stream that may wait for a member. One more ends the stream. */
 const WAITING_MAX = 100_000;
@@ -25,7 +25,7 @@ export class InOrder {
     this.#last = Promise.allSettled([work, this.#last]).then(([outcome]) => {
       this.#waiting--;
       if (outcome.status === "fulfilled") answer(outcome.value);
-      else this.#end(statusOf(outcome.reason));
+      else this.#end(streamStatusOf(outcome.reason));
     });
   }
 }

@@ -6,7 +6,7 @@ import type { Auditor } from "./audit/auditor.ts";
 import type { HandlerContext } from "./context.ts";
 import { OpenStreams } from "./load/open-streams.ts";
 import { DiskDependentCalls } from "./load/stalled-disk.ts";
-import { malformed } from "./malformed.ts";
+import { malformed, STREAM_MALFORMED } from "./malformed.ts";
 import {
   METHODS,
   type Method,
@@ -157,7 +157,7 @@ export class Dispatcher {
       try {
         onMessage(request, call);
       } catch (error) {
-        call.end(malformed(error, "failed to unmarshal the received message"));
+        call.end(malformed(error, STREAM_MALFORMED));
       }
     };
   }

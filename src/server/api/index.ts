@@ -19,7 +19,7 @@ export type { SchemaAnswer, SchemaJob, SchemaPort } from "./schemas/port.ts";
 export { ClientRequests, type RequestTally } from "./stats/client-requests.ts";
 export { METHODS, type Method } from "./methods.ts";
 export type { EnforcedPolicy, PolicySet } from "./policies/policy-set.ts";
-export { malformed } from "./malformed.ts";
+export { malformed, STREAM_MALFORMED } from "./malformed.ts";
 export { WATCH_REFUSALS } from "./handlers/watch-call.ts";
 export { sendPaced } from "./streams.ts";
 export type { Connections } from "./shares/connections.ts";

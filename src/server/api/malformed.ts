@@ -9,3 +9,5 @@ export function malformed(error: unknown, complaint: string = UNARY_MALFORMED): 
 }
 
 const UNARY_MALFORMED = "error unmarshalling request";
+/** The complaint about a request on a stream, which grpc-go words differently. */
+export const STREAM_MALFORMED = "failed to unmarshal the received message";

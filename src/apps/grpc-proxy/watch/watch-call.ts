@@ -13,7 +13,7 @@ import {
 import { isTransient, StatusError } from "../../../client/core/index.ts";
 import { NO_RESUME } from "../../../client/recipes/index.ts";
 import { WATCH_REFUSALS } from "../../../server/api/index.ts";
-import { statusOf, tokenOf } from "../calls.ts";
+import { streamStatusOf, tokenOf } from "../calls.ts";
 import { InOrder } from "../in-order.ts";
 import { spanOf } from "../spans.ts";
 import type { Update } from "./update.ts";
@@ -108,7 +108,7 @@ export class WatchCall implements Sink {
         this.#requests.add(this.#check(create), (verdict) => this.#create(create, verdict));
       }
     } catch (error) {
-      this.#call.end(statusOf(error));
+      this.#call.end(streamStatusOf(error));
     }
   }
 
