@@ -1,9 +1,7 @@
+import { type Message, messageLength } from "../http2/index.ts";
 import type { MethodStats } from "./method-stats.ts";
 import type { Span } from "./span.ts";
 import type { GrpcStatus } from "./status.ts";
-
-/** An encoded message, whole or in consecutive parts. */
-export type Message = Uint8Array | readonly Uint8Array[];
 
 /** Follows one call; `CallHooks` describes the events. Messages are valid only during a method. */
 export interface CallObserver {
@@ -63,9 +61,4 @@ export class CallHooks {
     this.span?.end(status);
     if (this.#observers !== undefined) for (const one of this.#observers) one.ended(status);
   }
-}
-
-export function messageLength(message: Message): number {
-  if (message instanceof Uint8Array) return message.length;
-  return message.reduce((length, part) => length + part.length, 0);
 }

@@ -1,5 +1,5 @@
-import type { Ownership } from "../http2/index.ts";
-import type { CallHooks, Message } from "./call-hooks.ts";
+import type { Message, Ownership } from "../http2/index.ts";
+import type { CallHooks } from "./call-hooks.ts";
 import type { Caller } from "./caller.ts";
 import type { Metadata } from "./metadata.ts";
 import type { GrpcStatus } from "./status.ts";

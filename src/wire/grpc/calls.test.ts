@@ -374,6 +374,39 @@ for (const [what, change, answer] of HEADS) {
   });
 }
 
+const ENDS: readonly (readonly [string, (call: ServerCall) => void, readonly string[]])[] = [
+  ["a reply", (call) => call.reply(text("a")), ["grpc-status: 0", "grpc-message: "]],
+  [
+    "a stream",
+    (call) => {
+      call.send(text("a"));
+      call.end(OK, [["own", "1"]]);
+    },
+    ["grpc-status: 0", "grpc-message: ", "own: 1"],
+  ],
+  [
+    "an error without a text",
+    (call) => call.end({ code: 2, message: "" }),
+    [":status: 200", "content-type: application/grpc", "grpc-status: 2", "grpc-message: "],
+  ],
+];
+
+for (const [what, onCall, fields] of ENDS) {
+  test(`${what} ends with grpc-status and then an empty grpc-message, as in etcd`, () => {
+    const { lists } = rawConversation(service(onCall), literalRequest({}, []));
+    assert.deepEqual(
+      lists.at(-1)!.fields.map(({ name, value }) => `${name}: ${value}`),
+      fields,
+    );
+  });
+}
+
+test("a short reply in parts is one frame with its prefix", () => {
+  const inParts = service((call) => call.reply([text("a"), text(""), text("bc")]));
+  const { frames } = rawConversation(inParts, literalRequest({}, []));
+  assert.deepEqual(frames, [Uint8Array.of(0, 0, 0, 0, 3, ...text("abc"))]);
+});
+
 test("the content type is answered with the client's subtype", () => {
   const request = literalRequest({ "content-type": "application/grpc+proto" }, [[0, text("a")]]);
   const { lists } = rawConversation(service(echo), request);

@@ -1,8 +1,15 @@
-import { concatBytes, EMPTY_BYTES } from "../../common/base/index.ts";
-import { type Connection, EncodedField, type Ownership, type Stream } from "../http2/index.ts";
+import { concatBytes } from "../../common/base/index.ts";
+import {
+  type Connection,
+  EncodedField,
+  type Message,
+  messageLength,
+  type Ownership,
+  type Stream,
+} from "../http2/index.ts";
 import { fail } from "../proto/index.ts";
 import type { ServerCall } from "./call.ts";
-import { CallHooks, type Message, messageLength } from "./call-hooks.ts";
+import { CallHooks } from "./call-hooks.ts";
 import { type Caller, callerOf } from "./caller.ts";
 import { Expiring } from "./deadlines.ts";
 import { type LargeRequest, SMALL_MESSAGE_BYTES } from "./large-requests.ts";
@@ -33,21 +40,20 @@ const SENT_BYTES_MAX = 2 ** 31 - 1;
 const STATUS_200 = new EncodedField(":status", "200");
 const GRPC_STATUS_OK = new EncodedField("grpc-status", "0", { recurring: true });
 const ENCODING_GZIP = new EncodedField("grpc-encoding", "gzip", { recurring: true });
+const NO_MESSAGE = new EncodedField("grpc-message", "", { recurring: true });
 
 const HEAD = [STATUS_200, CONTENT_TYPE_GRPC];
-const OK_TRAILERS = [GRPC_STATUS_OK];
+const OK_TRAILERS = [GRPC_STATUS_OK, NO_MESSAGE];
 
-/** The trailers with a call's status. */
-export function statusFields(status: GrpcStatus): EncodedField[] {
-  const fields = [
-    status.code === Code.ok
-      ? GRPC_STATUS_OK
-      : new EncodedField("grpc-status", status.code.toString()),
+/**
+ * The trailers with a call's status. gRPC lets a server omit an empty `grpc-message`, but etcd
+ * sends it, and Erlang's eetcd recognizes a status only by both fields in this order.
+ */
+export function statusFields({ code, message }: GrpcStatus): EncodedField[] {
+  return [
+    code === Code.ok ? GRPC_STATUS_OK : new EncodedField("grpc-status", code.toString()),
+    message === "" ? NO_MESSAGE : new EncodedField("grpc-message", encodeMessage(message)),
   ];
-  if (status.message !== "") {
-    fields.push(new EncodedField("grpc-message", encodeMessage(status.message)));
-  }
-  return fields;
 }
 
 export const DEADLINE_EXCEEDED: GrpcStatus = {
@@ -315,15 +321,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
       const whole = message instanceof Uint8Array ? message : concatBytes(message);
       const small = this.#connection.service.options.gzip.compress(whole);
       this.#http.sendData(this.#stream, messagePrefix(1, small.length), small, "owned");
-    } else if (message instanceof Uint8Array) {
-      this.#http.sendData(this.#stream, messagePrefix(0, length), message, ownership);
-    } else {
-      this.#http.sendData(this.#stream, messagePrefix(0, length), EMPTY_BYTES);
-      for (const part of message) {
-        // Skip empty parts: peers treat many empty frames as an attack.
-        if (part.length > 0) this.#http.sendData(this.#stream, EMPTY_BYTES, part, ownership);
-      }
-    }
+    } else this.#http.sendData(this.#stream, messagePrefix(0, length), message, ownership);
     return true;
   }
 

@@ -12,8 +12,6 @@ export type {
 export {
   CallHooks,
   type CallObserver,
-  type Message,
-  messageLength,
   type PlannedWrites,
 } from "./call-hooks.ts";
 export { type Caller, callerOf } from "./caller.ts";
@@ -27,4 +25,4 @@ export { GrpcService, type GrpcServiceOptions, type Gzip } from "./service.ts";
 export type { Attributes, Span } from "./span.ts";
 export { CANCELED, Code, codeName, type GrpcStatus, OK } from "./status.ts";
 export { INSTANT_MS, TIMEOUT_UNIT_MS } from "./timeout.ts";
-export type { Ownership } from "../http2/index.ts";
+export { type Message, messageLength, type Ownership } from "../http2/index.ts";

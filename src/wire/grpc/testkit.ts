@@ -38,14 +38,14 @@ export function literalRequest(
   };
 }
 
-/** Sends one request to a service. Returns the answer. */
+/** Sends one request to a service. Returns the answer; `frames` are those of its body. */
 export function rawConversation(
   service: GrpcService,
   request: RawRequest,
   own: { readonly onPlain?: PlainHandler; readonly commonName?: string | undefined } = {},
-): { lists: HeaderList[]; body: Uint8Array } {
+): { lists: HeaderList[]; body: Uint8Array; frames: Uint8Array[] } {
   const lists: HeaderList[] = [];
-  const body: Uint8Array[] = [];
+  const frames: Uint8Array[] = [];
   const common = {
     pool: new BufferPool(),
     nowMs: 0,
@@ -58,7 +58,8 @@ export function rawConversation(
     handler: {
       head: (_stream, list) => lists.push(list),
       trailers: (_stream, list) => lists.push(list),
-      data: (_stream, bytes, start, end) => body.push(bytes.slice(start, end)),
+      data: (_stream, bytes, start, end) =>
+        frames.push(Uint8Array.from(bytes.subarray(start, end))),
       reset: () => {},
       writable: () => {},
       wantsFlush: () => {},
@@ -72,5 +73,5 @@ export function rawConversation(
     server.receive(client.takeOutput(), 0);
     client.receive(server.takeOutput(), 0);
   }
-  return { lists, body: Buffer.concat(body) };
+  return { lists, body: Buffer.concat(frames), frames };
 }

@@ -15,7 +15,7 @@ import {
   STREAM_WINDOW_BYTES,
 } from "./limits.ts";
 import { OutputBuffer } from "./output.ts";
-import { type Ownership, Sender } from "./sender.ts";
+import { type Message, type Ownership, Sender } from "./sender.ts";
 import type { Stream } from "./stream.ts";
 import { type Role, StreamTable } from "./stream-table.ts";
 import { StreamWindows } from "./stream-windows.ts";
@@ -216,14 +216,14 @@ export class Connection<Owner> {
   }
 
   /**
-   * Sends `head` and `body` as a part of the stream's body. They are separate so that the caller
-   * need not join them. Bytes that flow control does not permit yet are queued: as a copy, or as
-   * `body` itself unless `ownership` is "copy".
+   * Sends `head` and `body` as one message, which begins in a new frame. They are separate so that
+   * the caller need not join them. Bytes that flow control does not permit yet are queued: as a
+   * copy, or as `body` itself unless `ownership` is "copy".
    */
   sendData(
     stream: Stream<Owner>,
     head: Uint8Array,
-    body: Uint8Array,
+    body: Message,
     ownership: Ownership = "copy",
   ): void {
     if (stream.localEnded || stream.closed) return;

@@ -9,7 +9,16 @@ import {
   STREAM_QUEUE_BYTES,
   STREAM_WINDOW_BYTES,
 } from "./limits.ts";
-import { data, headers, join, rst, setting, Subject, windowUpdate } from "./testkit.ts";
+import {
+  data,
+  headers,
+  join,
+  parseFrames,
+  rst,
+  setting,
+  Subject,
+  windowUpdate,
+} from "./testkit.ts";
 
 const STATUS = [new EncodedField(":status", "200")];
 const TRAILERS = [new EncodedField("grpc-status", "0")];
@@ -48,12 +57,13 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant("take" as const) }),
 );
 
-test("whatever the windows, bytes leave in order, within them, and in the end all of them", () => {
+test("whatever the windows, all bytes leave in order and within them, each message in new frames", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const server = answering({ streams: 3, streamWindow: 1000 });
       const sent = [0, 0, 0];
       const got = [0, 0, 0];
+      const starts: number[][] = [[], [], []];
       const ended = new Set<number>();
       const window = [1000, 1000, 1000];
       let initial = 1000;
@@ -64,6 +74,8 @@ test("whatever the windows, bytes leave in order, within them, and in the end al
           if (type === FrameType.headers) ended.add(i);
           if (type !== FrameType.data) continue;
           assert.deepEqual(payload, pattern(got[i]!, payload.length));
+          const from = got[i]!;
+          assert.ok(!starts[i]!.some((at) => from < at && at < from + payload.length));
           got[i]! += payload.length;
           window[i]! -= payload.length;
           connectionWindow -= payload.length;
@@ -85,6 +97,7 @@ test("whatever the windows, bytes leave in order, within them, and in the end al
             s.owned ? "owned" : "copy",
           );
           if (!s.owned) body.fill(255);
+          starts[s.stream]!.push(sent[s.stream]!);
           sent[s.stream]! += s.bytes;
         } else if (s.kind === "grow") {
           if (s.stream === 3) connectionWindow += s.bytes;
@@ -154,6 +167,46 @@ test("streams are served round-robin, so a large answer does not hold up a small
     ],
   );
 });
+
+test("queued messages leave in one write, and are split only where a frame is full", () => {
+  const server = answering({ streams: 1, streamWindow: 0 });
+  for (const length of [20_000, 30, 16_380, 40]) {
+    server.connection.sendData(server.streams.get(1)!, EMPTY, new Uint8Array(length));
+  }
+  server.feed(windowUpdate(1, 50_000));
+  assert.deepEqual(
+    parseFrames(server.connection.takeOutput()).map(({ payload }) => payload.length),
+    [16_384, 3616, 30, 16_380, 40],
+  );
+});
+
+test("a stream of short messages gets the same share as a stream of long ones", () => {
+  const server = answering({ streams: 2, streamWindow: 0 });
+  server.connection.sendData(server.streams.get(1)!, EMPTY, new Uint8Array(100_000));
+  for (let i = 0; i < 100; i++) {
+    server.connection.sendData(server.streams.get(3)!, EMPTY, new Uint8Array(4096));
+  }
+  server.feed(setting(Setting.initialWindowSize, 1_000_000));
+  const ids = server.frames().map(({ id }) => id);
+  assert.deepEqual(
+    ids.filter((id) => id > 0),
+    [1, 3, 3, 3, 3, 1, 3, 3, 3, 3],
+  );
+});
+
+for (const ownership of ["copy", "owned"] as const) {
+  test(`the parts of a message fill its frames (${ownership})`, () => {
+    const server = answering({ streams: 1, streamWindow: 60_000 });
+    for (const length of [100, 20_000]) {
+      const parts = [pattern(5, 10), EMPTY, pattern(15, length - 15)];
+      server.connection.sendData(server.streams.get(1)!, pattern(0, 5), parts, ownership);
+    }
+    assert.deepEqual(
+      server.frames().map(({ payload }) => payload),
+      [pattern(0, 100), pattern(0, 16_384), pattern(16_384, 3616)],
+    );
+  });
+}
 
 test("no more data is moved into the output than its bound while nobody takes it", () => {
   const server = answering({ streams: 1, streamWindow: 10_000_000 });

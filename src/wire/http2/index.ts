@@ -15,6 +15,6 @@ export { HeaderField, HeaderList } from "./headers.ts";
 export { EncodedField } from "./hpack/hpack.ts";
 export type { KeepaliveOptions, PingPolicy } from "./keepalive.ts";
 export { BufferPool } from "./output.ts";
-export type { Ownership } from "./sender.ts";
+export { type Message, messageLength, type Ownership } from "./sender.ts";
 export type { Stream } from "./stream.ts";
 export { RateLimit } from "./limits.ts";

@@ -31,13 +31,21 @@ class Chunk {
   }
 }
 
+/** Fewer taken lengths stay in their array, because emptying an array frees its memory. */
+const TAKEN_LENGTHS_MIN = 64;
+
 const SENT = new Chunk(EMPTY_BYTES, "owned", 0);
 
-/** The bytes of one stream that wait until the peer grants more. */
+/** The messages of one stream that wait until the peer grants more. */
 export class SendQueue {
   readonly #chunks: Chunk[] = [];
   #first = 0;
   bytes = 0;
+  /** The unsent bytes of the oldest message. 0 only if the queue is empty. */
+  firstMessageBytes = 0;
+  /** The lengths of the later messages, from `#nextLength` on. */
+  readonly #lengths: number[] = [];
+  #nextLength = 0;
 
   /** Queues a copy. */
   push(source: Uint8Array): void {
@@ -61,6 +69,12 @@ export class SendQueue {
     this.bytes += bytes.length;
   }
 
+  /** Marks the last `length` bytes as one message. Call this after pushing all of its parts. */
+  endMessage(length: number): void {
+    if (this.firstMessageBytes === 0) this.firstMessageBytes = length;
+    else if (length > 0) this.#lengths.push(length);
+  }
+
   /** Copies lent bytes that are still queued, because the caller reuses them. */
   returnLent(): void {
     for (let i = this.#first; i < this.#chunks.length; i++) {
@@ -72,9 +86,11 @@ export class SendQueue {
     }
   }
 
-  /** Moves the first `count` bytes into `out`. The queue must have as many. */
+  /** Moves the first `count` bytes into `out`, at most `firstMessageBytes`. */
   moveTo(out: OutputBuffer, count: number): void {
     this.bytes -= count;
+    this.firstMessageBytes -= count;
+    if (this.firstMessageBytes === 0 && this.bytes > 0) this.firstMessageBytes = this.#takeLength();
     let left = count;
     while (left > 0) {
       const chunk = this.#chunks[this.#first]!;
@@ -86,6 +102,17 @@ export class SendQueue {
       if (chunk.source === "recycled" || chunk.source === "copied") spareMemory.give(chunk.bytes);
       this.#dropFirst();
     }
+  }
+
+  /** The array is compacted once half of it is taken, so each length is moved about once. */
+  #takeLength(): number {
+    const lengths = this.#lengths;
+    const length = lengths[this.#nextLength++]!;
+    if (this.#nextLength >= TAKEN_LENGTHS_MIN && 2 * this.#nextLength >= lengths.length) {
+      lengths.splice(0, this.#nextLength);
+      this.#nextLength = 0;
+    }
+    return length;
   }
 
   /**

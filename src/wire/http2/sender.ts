@@ -19,6 +19,7 @@ import {
   STREAM_QUEUE_BYTES,
 } from "./limits.ts";
 import { type OutputBuffer, writeFrameHeader } from "./output.ts";
+import type { SendQueue } from "./send-queue.ts";
 import type { Stream } from "./stream.ts";
 
 /**
@@ -26,6 +27,12 @@ import type { Stream } from "./stream.ts";
  * belong to the queue with their whole buffer, which goes to `spareMemory` when they are sent.
  */
 export type Ownership = "copy" | "owned" | "recycled";
+
+/** An encoded message, whole or in consecutive parts. */
+export type Message = Uint8Array | readonly Uint8Array[];
+
+/** What a stream may send in each round: one full frame, or several short ones. */
+const SHARE_BYTES = FRAME_PAYLOAD_BYTES;
 
 export interface SenderEvents<Owner> {
   /** END_STREAM was written into the output. */
@@ -36,7 +43,11 @@ export interface SenderEvents<Owner> {
 /**
  * The sending half of a connection. It writes frames into the output as far as flow control and the
  * output's limit permit, and keeps the rest in the streams' queues. Streams that can send are
- * served round-robin, one frame each.
+ * served round-robin.
+ *
+ * Each message begins in a new DATA frame, and is split only where a frame is full or a window
+ * ends. HTTP/2 does not demand this, but etcd does it, and clients rely on it: Erlang's eetcd takes
+ * at most one message from a frame.
  */
 export class Sender<Owner> {
   readonly #out: OutputBuffer;
@@ -47,7 +58,7 @@ export class Sender<Owner> {
   readonly #keepsOrder: boolean;
   readonly #encoder = new HpackEncoder();
   readonly #waiting = new Set<Stream<Owner>>();
-  /** The streams that have data and window. One that has sent a frame goes to the end. */
+  /** The streams that have data and window. One that has sent its share goes to the end. */
   readonly #sendOrder = new Set<Stream<Owner>>();
   /** Bytes in the queues of all streams. */
   queuedBytes = 0;
@@ -113,25 +124,26 @@ export class Sender<Owner> {
     this.#answerBytes += stream.queuedBytes;
   }
 
-  /** Sends `head`, then `body`. `head` is always copied. */
-  data(stream: Stream<Owner>, head: Uint8Array, body: Uint8Array, ownership: Ownership): void {
-    const length = head.length + body.length;
+  /** Sends `head`, then `body`, as one message. `head` is always copied. */
+  data(stream: Stream<Owner>, head: Uint8Array, body: Message, ownership: Ownership): void {
+    const length = head.length + messageLength(body);
     if (this.#mayWrite(stream, length)) {
       this.#writeData(stream, length, 0);
       this.#out.append(head);
-      this.#out.append(body);
+      if (body instanceof Uint8Array) this.#out.append(body);
+      else for (const part of body) this.#out.append(part);
       return;
     }
     const queue = stream.ensureQueue();
     queue.push(head);
-    if (ownership !== "copy") queue.pushUncopied(body, ownership);
-    else if (body.length <= FRAME_PAYLOAD_BYTES) queue.push(body);
-    else queue.pushUncopied(body, "lent");
+    if (body instanceof Uint8Array) pushPart(queue, body, ownership);
+    else for (const part of body) pushPart(queue, part, ownership);
+    queue.endMessage(length);
     this.queuedBytes += length;
     this.#enqueue(stream);
     this.#move();
     // Most bytes of a long message are sent at once. Only the rest is copied.
-    queue.returnLent();
+    if (ownership === "copy") queue.returnLent();
     this.#wake();
   }
 
@@ -199,18 +211,28 @@ export class Sender<Owner> {
     if (this.#sendOrder.size > 0) this.#sendOrder.delete(stream);
   }
 
-  /** Writes queued data round-robin, one frame for each stream. */
+  /** Writes queued data round-robin, one share for each stream. */
   #move(): void {
     if (!this.canPump) return;
     this.#out.reserve(Math.min(this.queuedBytes, this.#windows.sendBytes, OUTPUT_BYTES_SOFT));
     for (const stream of this.#sendOrder) {
       if (!this.canPump || this.#out.length >= OUTPUT_BYTES_SOFT) return;
-      const count = this.#sendable(stream);
-      // A last frame that the connection's window cuts short keeps its place for the rest.
-      const isCut = count < stream.queuedBytes && count < stream.windows.sendBytes;
-      if (!isCut || stream.queuedBytes > FRAME_PAYLOAD_BYTES) this.#sendOrder.delete(stream);
-      if (count > 0) this.#sendQueued(stream, count);
+      const isLastShare = stream.queuedBytes <= SHARE_BYTES;
+      this.#sendShare(stream);
+      // A last share that the connection's window cuts short keeps its place for the rest.
+      if (isLastShare && stream.queuedBytes > 0 && stream.windows.sendBytes > 0) continue;
+      this.#sendOrder.delete(stream);
       this.#enqueue(stream);
+    }
+  }
+
+  /** Writes the stream's next frames, as many as fit into a share and into the windows. */
+  #sendShare(stream: Stream<Owner>): void {
+    for (let left = SHARE_BYTES; ; ) {
+      const count = this.#sendable(stream);
+      if (count <= 0 || count > left) return;
+      this.#sendQueued(stream, count);
+      left -= count;
     }
   }
 
@@ -239,9 +261,10 @@ export class Sender<Owner> {
     );
   }
 
+  /** The length of the stream's next frame. It is not positive if no frame can be sent. */
   #sendable(stream: Stream<Owner>): number {
     const window = Math.min(stream.windows.sendBytes, this.#windows.sendBytes);
-    return Math.min(stream.queuedBytes, window, FRAME_PAYLOAD_BYTES);
+    return Math.min(stream.queue?.firstMessageBytes ?? 0, window, FRAME_PAYLOAD_BYTES);
   }
 
   #sendQueued(stream: Stream<Owner>, count: number): void {
@@ -288,6 +311,17 @@ export class Sender<Owner> {
 
 /** Marks a stream that ends without trailers. */
 const NO_FIELDS: readonly EncodedField[] = [];
+
+export function messageLength(message: Message): number {
+  if (message instanceof Uint8Array) return message.length;
+  return message.reduce((length, part) => length + part.length, 0);
+}
+
+function pushPart(queue: SendQueue, part: Uint8Array, ownership: Ownership): void {
+  if (ownership !== "copy") queue.pushUncopied(part, ownership);
+  else if (part.length <= FRAME_PAYLOAD_BYTES) queue.push(part);
+  else queue.pushUncopied(part, "lent");
+}
 
 function tooLarge(): never {
   throw new ConnectionError(ErrorCode.flowControlError, "window too large");
