@@ -4,7 +4,7 @@
  * comparisons that need servers with flags of their own.
  *
  *   npm run suite -- oracle [--seed N] [--requests 100000] [--skip GROUP,...] [--only GROUP,...]
- *                     [--scenarios quota,periodic,access,coordination,users,jwt,revision|all|none]
+ *                     [--scenarios quota,periodic,access,frames,users,jwt,...|all|none]
  *                     [--peer etcd|quord] [--self] [--members 3]
  *
  * A difference prints the seed, the number of the request, the request and both answers. With

@@ -13,6 +13,7 @@ import { pathOf } from "../../lib/grpc.ts";
 import { armedStep, disarm } from "./steps/alarms.ts";
 import { tidy } from "./steps/gateway.ts";
 import { coordination } from "./steps/coordination.ts";
+import { framesScenario } from "./frames/scenario.ts";
 import * as kv from "./steps/kv.ts";
 import type { Session } from "./session.ts";
 import type { Side } from "./side.ts";
@@ -86,6 +87,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     run: access,
   },
   coordination: { flags: [], isLong: false, run: coordination },
+  frames: framesScenario(),
   revision: {
     flags: ["--auto-compaction-mode", "revision", "--auto-compaction-retention", `${RETENTION}`],
     isLong: true,

@@ -128,6 +128,11 @@ export class Side {
     return this.#server.endpoint;
   }
 
+  /** host:port with TLS, where the flags name a certificate. */
+  get tlsEndpoint(): string | undefined {
+    return this.#server.tlsEndpoint;
+  }
+
   /** One HTTP/1.1 request, on a connection that is kept for the next. */
   http(method: string, path: string, options: HttpOptions = {}): Promise<HttpAnswer> {
     const { chunks = [""], until, fields = {} } = options;
