@@ -186,7 +186,7 @@ test("a stream of short messages gets the same share as a stream of long ones", 
   for (let i = 0; i < 100; i++) {
     server.connection.sendData(server.streams.get(3)!, EMPTY, new Uint8Array(4096));
   }
-  server.feed(setting(Setting.initialWindowSize, 1_000_000));
+  server.feed(windowUpdate(0, 1), setting(Setting.initialWindowSize, 1_000_000));
   const ids = server.frames().map(({ id }) => id);
   assert.deepEqual(
     ids.filter((id) => id > 0),
@@ -283,4 +283,22 @@ test("an early end of a queued body is sent with its last frame", () => {
     ],
   );
   assert.deepEqual(join(frames[0]!.payload, frames[1]!.payload), pattern(0, 25));
+});
+
+test("of several queued messages, only the last frame ends the stream", () => {
+  const server = answering({ streams: 1, streamWindow: 0 });
+  const stream = server.streams.get(1)!;
+  server.connection.sendData(stream, EMPTY, pattern(0, 10));
+  server.connection.sendData(stream, EMPTY, pattern(10, 20));
+  server.connection.sendLastData(stream, EMPTY, pattern(30, 30));
+  server.feed(windowUpdate(1, 100));
+  const frames = server.frames().filter(({ type }) => type === FrameType.data);
+  assert.deepEqual(
+    frames.map(({ flags, payload }) => [flags, payload]),
+    [
+      [0, pattern(0, 10)],
+      [0, pattern(10, 20)],
+      [Flag.endStream, pattern(30, 30)],
+    ],
+  );
 });

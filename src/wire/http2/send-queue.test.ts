@@ -1,17 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { concatBytes, Prng, spareMemory } from "../../common/base/index.ts";
+import { Prng, spareMemory } from "../../common/base/index.ts";
+import { FrameType } from "./frames.ts";
 import { BufferPool, OutputBuffer } from "./output.ts";
 import { SendQueue } from "./send-queue.ts";
+import { parseFrames } from "./testkit.ts";
 
-function move(queue: SendQueue, out: OutputBuffer, bytes: number): void {
-  const left = queue.bytes - bytes;
-  while (queue.bytes > left) {
-    queue.moveTo(out, Math.min(queue.bytes - left, queue.firstMessageBytes));
+const STREAM = 7;
+
+/** Moves up to `messages` whole messages as frames. */
+function move(queue: SendQueue, out: OutputBuffer, messages: number): void {
+  let count = queue.firstMessageBytes;
+  out.frameHeader(count, FrameType.data, 0, STREAM);
+  for (let i = 0; i < messages - 1 && queue.laterMessageBytes(i) < Infinity; i++) {
+    count += queue.laterMessageBytes(i);
   }
+  queue.moveTo(out, count);
 }
 
-test("short messages share reused buffers, and leave the queue unchanged", (t) => {
+test("short messages share reused buffers, and leave the queue unchanged, a frame each", (t) => {
   const take = t.mock.method(spareMemory, "take");
   const random = new Prng(1);
   const queue = new SendQueue();
@@ -20,29 +27,34 @@ test("short messages share reused buffers, and leave the queue unchanged", (t) =
     new Uint8Array(1 + random.below(9000)).fill(i),
   );
   for (const message of messages) {
+    queue.beginMessage(message.length, STREAM);
     queue.push(message);
-    queue.endMessage(message.length);
-    if (random.oneIn(10)) move(queue, out, random.below(queue.bytes));
+    queue.beginMessage(0, STREAM);
+    if (!random.oneIn(10)) continue;
+    const left = random.below(queue.bytes);
+    while (queue.bytes - queue.firstMessageBytes > left) move(queue, out, 1 + random.below(3));
   }
-  move(queue, out, queue.bytes);
-  assert.ok(Buffer.from(out.take()).equals(concatBytes(messages)));
+  if (queue.bytes > 0) move(queue, out, Infinity);
+  const frames = parseFrames(out.take());
+  assert.equal(frames.length, messages.length);
+  for (const [i, { id, payload }] of frames.entries()) {
+    assert.equal(id, STREAM);
+    assert.ok(Buffer.from(payload).equals(messages[i]!));
+  }
   const buffers = new Set(take.mock.calls.map(({ result }) => result!.buffer));
   assert.ok(buffers.size > 0 && buffers.size < 20, `${buffers.size} buffers`);
 });
 
-test("a queue that is never empty keeps the length of each message, and none for an empty one", () => {
-  const random = new Prng(2);
+test("short messages that the queue owns take few buffers, and leave it in few copies", (t) => {
+  const take = t.mock.method(spareMemory, "take");
   const queue = new SendQueue();
   const out = new OutputBuffer(new BufferPool());
-  const waiting: number[] = [];
-  for (let step = 0; step < 5000; step++) {
-    const length = random.below(20);
-    queue.push(new Uint8Array(length));
-    queue.endMessage(length);
-    if (length > 0) waiting.push(length);
-    while (waiting.length > 100 && !random.oneIn(3)) {
-      assert.equal(queue.firstMessageBytes, waiting.shift());
-      queue.moveTo(out, queue.firstMessageBytes);
-    }
+  const copy = t.mock.method(out, "appendRegion");
+  for (let i = 0; i < 200; i++) {
+    queue.beginMessage(50, STREAM);
+    queue.pushUncopied(new Uint8Array(50), "owned");
   }
+  move(queue, out, Infinity);
+  assert.equal(parseFrames(out.take()).length, 200);
+  assert.deepEqual([take.mock.callCount(), copy.mock.callCount()], [2, 2]);
 });

@@ -1,5 +1,6 @@
 import { EMPTY_BYTES, spareMemory } from "../../common/base/index.ts";
-import type { OutputBuffer } from "./output.ts";
+import { FRAME_HEADER_BYTES, FrameType } from "./frames.ts";
+import { type OutputBuffer, writeFrameHeader } from "./output.ts";
 
 /**
  * Short messages of a slow stream share buffers. Each buffer that follows a full one is twice as
@@ -36,10 +37,15 @@ const TAKEN_LENGTHS_MIN = 64;
 
 const SENT = new Chunk(EMPTY_BYTES, "owned", 0);
 
-/** The messages of one stream that wait until the peer grants more. */
+/**
+ * The messages of one stream that wait until the peer grants more. Each message but the oldest lies
+ * after the header of a DATA frame for the whole message, so that a run of short messages moves
+ * into the output in one copy. The header is dropped when its message becomes the oldest.
+ */
 export class SendQueue {
   readonly #chunks: Chunk[] = [];
   #first = 0;
+  /** The unsent bytes of all messages, without the frame headers. */
   bytes = 0;
   /** The unsent bytes of the oldest message. 0 only if the queue is empty. */
   firstMessageBytes = 0;
@@ -47,32 +53,38 @@ export class SendQueue {
   readonly #lengths: number[] = [];
   #nextLength = 0;
 
+  /** Begins a message of `length` bytes. The caller must push all of them at once. */
+  beginMessage(length: number, streamId: number): void {
+    if (length === 0) return;
+    this.bytes += length;
+    if (this.firstMessageBytes === 0) this.firstMessageBytes = length;
+    else {
+      this.#lengths.push(length);
+      const { bytes, end } = this.#extend(FRAME_HEADER_BYTES);
+      writeFrameHeader(bytes, end - FRAME_HEADER_BYTES, length, FrameType.data, 0, streamId);
+    }
+  }
+
+  /** The length of a message after the oldest, counted from 0. Infinity if there is no such one. */
+  laterMessageBytes(index: number): number {
+    const at = this.#nextLength + index;
+    return at < this.#lengths.length ? this.#lengths[at]! : Infinity;
+  }
+
   /** Queues a copy. */
   push(source: Uint8Array): void {
     if (source.length === 0) return;
-    let last = this.#chunks.at(-1);
-    if (last?.source !== "copied" || last.bytes.length - last.end < source.length) {
-      const doubled = last?.source === "copied" ? 2 * last.bytes.length : CHUNK_BYTES.min;
-      const length = Math.max(source.length, Math.min(doubled, CHUNK_BYTES.max));
-      last = new Chunk(spareMemory.take(length), "copied", 0);
-      this.#chunks.push(last);
-    }
-    last.bytes.set(source, last.end);
-    last.end += source.length;
-    this.bytes += source.length;
+    const { bytes, end } = this.#extend(source.length);
+    bytes.set(source, end - source.length);
   }
 
-  /** Queues bytes without a copy. They must not change while they are queued. */
+  /**
+   * Queues bytes that do not change while they are queued. Only short ones are copied, because the
+   * next message would otherwise need a new buffer that is longer than they are.
+   */
   pushUncopied(bytes: Uint8Array, source: Exclude<Source, "copied">): void {
-    if (bytes.length === 0) return;
-    this.#chunks.push(new Chunk(bytes, source, bytes.length));
-    this.bytes += bytes.length;
-  }
-
-  /** Marks the last `length` bytes as one message. Call this after pushing all of its parts. */
-  endMessage(length: number): void {
-    if (this.firstMessageBytes === 0) this.firstMessageBytes = length;
-    else if (length > 0) this.#lengths.push(length);
+    if (bytes.length < CHUNK_BYTES.min) this.push(bytes);
+    else this.#chunks.push(new Chunk(bytes, source, bytes.length));
   }
 
   /** Copies lent bytes that are still queued, because the caller reuses them. */
@@ -86,16 +98,44 @@ export class SendQueue {
     }
   }
 
-  /** Moves the first `count` bytes into `out`, at most `firstMessageBytes`. */
+  /**
+   * Moves the first `count` bytes into `out`: a part of the oldest message, or its rest and whole
+   * later messages with their frame headers. The caller writes the header of the first frame.
+   */
   moveTo(out: OutputBuffer, count: number): void {
     this.bytes -= count;
     this.firstMessageBytes -= count;
-    if (this.firstMessageBytes === 0 && this.bytes > 0) this.firstMessageBytes = this.#takeLength();
+    let headerBytes = 0;
+    while (this.firstMessageBytes < 0) {
+      this.firstMessageBytes += this.#takeLength();
+      headerBytes += FRAME_HEADER_BYTES;
+    }
+    this.#remove(count + headerBytes, out);
+    if (this.firstMessageBytes > 0 || this.bytes === 0) return;
+    this.firstMessageBytes = this.#takeLength();
+    this.#remove(FRAME_HEADER_BYTES, undefined);
+  }
+
+  /** Adds `count` bytes to the end of a copied chunk, and returns that chunk. */
+  #extend(count: number): Chunk {
+    let last = this.#chunks.at(-1);
+    if (last?.source !== "copied" || last.bytes.length - last.end < count) {
+      const doubled = last?.source === "copied" ? 2 * last.bytes.length : CHUNK_BYTES.min;
+      const length = Math.max(count, Math.min(doubled, CHUNK_BYTES.max));
+      last = new Chunk(spareMemory.take(length), "copied", 0);
+      this.#chunks.push(last);
+    }
+    last.end += count;
+    return last;
+  }
+
+  /** Removes the first `count` bytes of the chunks, and appends them to `out` if that is given. */
+  #remove(count: number, out: OutputBuffer | undefined): void {
     let left = count;
     while (left > 0) {
       const chunk = this.#chunks[this.#first]!;
       const part = Math.min(left, chunk.end - chunk.start);
-      out.appendRegion(chunk.bytes, chunk.start, chunk.start + part);
+      out?.appendRegion(chunk.bytes, chunk.start, chunk.start + part);
       chunk.start += part;
       left -= part;
       if (chunk.start < chunk.end) continue;

@@ -135,10 +135,10 @@ export class Sender<Owner> {
       return;
     }
     const queue = stream.ensureQueue();
+    queue.beginMessage(length, stream.id);
     queue.push(head);
     if (body instanceof Uint8Array) pushPart(queue, body, ownership);
     else for (const part of body) pushPart(queue, part, ownership);
-    queue.endMessage(length);
     this.queuedBytes += length;
     this.#enqueue(stream);
     this.#move();
@@ -220,19 +220,10 @@ export class Sender<Owner> {
       const isLastShare = stream.queuedBytes <= SHARE_BYTES;
       this.#sendShare(stream);
       // A last share that the connection's window cuts short keeps its place for the rest.
-      if (isLastShare && stream.queuedBytes > 0 && stream.windows.sendBytes > 0) continue;
+      const isCut = this.#windows.sendBytes <= 0 && stream.windows.sendBytes > 0;
+      if (isLastShare && isCut && stream.queuedBytes > 0) return;
       this.#sendOrder.delete(stream);
       this.#enqueue(stream);
-    }
-  }
-
-  /** Writes the stream's next frames, as many as fit into a share and into the windows. */
-  #sendShare(stream: Stream<Owner>): void {
-    for (let left = SHARE_BYTES; ; ) {
-      const count = this.#sendable(stream);
-      if (count <= 0 || count > left) return;
-      this.#sendQueued(stream, count);
-      left -= count;
     }
   }
 
@@ -261,17 +252,20 @@ export class Sender<Owner> {
     );
   }
 
-  /** The length of the stream's next frame. It is not positive if no frame can be sent. */
-  #sendable(stream: Stream<Owner>): number {
-    const window = Math.min(stream.windows.sendBytes, this.#windows.sendBytes);
-    return Math.min(stream.queue?.firstMessageBytes ?? 0, window, FRAME_PAYLOAD_BYTES);
-  }
-
-  #sendQueued(stream: Stream<Owner>, count: number): void {
-    const queue = stream.ensureQueue();
-    const trailers = stream.trailers;
+  /** Writes a frame of the oldest message, and the frames of later ones that fit into the share. */
+  #sendShare(stream: Stream<Owner>): void {
+    const { queue, trailers } = stream;
+    let share = Math.min(stream.windows.sendBytes, this.#windows.sendBytes, SHARE_BYTES);
+    if (queue === undefined || share <= 0) return;
+    let count = Math.min(queue.firstMessageBytes, share);
     const endsHere = trailers === NO_FIELDS && queue.bytes === count;
     this.#writeData(stream, count, endsHere ? Flag.endStream : 0);
+    // A queued frame header has no flags, so the message that ends the stream waits for a round.
+    if (trailers === NO_FIELDS) share = Math.min(share, queue.bytes - 1);
+    for (let i = 0; count + queue.laterMessageBytes(i) <= share; i++) {
+      count += queue.laterMessageBytes(i);
+      this.#countData(stream, queue.laterMessageBytes(i));
+    }
     queue.moveTo(this.#out, count);
     this.queuedBytes -= count;
     if (trailers !== undefined) this.#answerBytes -= count;
@@ -284,6 +278,10 @@ export class Sender<Owner> {
   /** Writes the header of a DATA frame. The caller must append the payload at once. */
   #writeData(stream: Stream<Owner>, length: number, flags: number): void {
     this.#out.frameHeader(length, FrameType.data, flags, stream.id);
+    this.#countData(stream, length);
+  }
+
+  #countData(stream: Stream<Owner>, length: number): void {
     stream.windows.sendBytes -= length;
     this.#windows.sendBytes -= length;
     this.#events.sentData(length);
