@@ -62,6 +62,8 @@ export const SPRING_SCENARIOS: Scenarios = {
       `${fileWith("all")}---\nspring.config.activate.on-profile: ${profile}\n${fileWith("own")}`;
     assert.equal((await settingsAfter(deployment, fileFor("default"))).greeting, "own");
     assert.equal((await settingsAfter(deployment, fileFor("other"))).greeting, "own");
+    // Which document wins depends on the file at the start, so the next scenario gets a plain one.
+    await settingsAfter(deployment, fileWith("all"));
     await Promise.all(deployment.machines.map((machine) => machine.startProgram()));
     await deployment.assertArrived(await deployment.follow(), "all");
   },
