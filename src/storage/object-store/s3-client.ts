@@ -21,7 +21,7 @@ import { problemOf } from "./s3-problem.ts";
 import { type Route, routeTo } from "./s3-route.ts";
 import type { S3Settings } from "./s3-settings.ts";
 import { StoreError } from "./store.ts";
-import { elementsOf, textOf } from "./xml.ts";
+import { elementsOf, plainXml, rootOf, textOf } from "./xml.ts";
 
 export interface RetryPolicy {
   readonly tries: number;
@@ -42,8 +42,8 @@ export interface S3Request {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Body;
-  /** The XML element that the answer must have. If this is not set, the answer may be empty. */
-  readonly root?: string;
+  /** If this is not set, the answer may be empty. */
+  readonly needsXml?: true;
   readonly signal: AbortSignal | undefined;
   /** The request is not repeated. */
   readonly isOnce?: true;
@@ -88,6 +88,9 @@ export class S3Error extends StoreError {
  */
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 
+const S3_ROOT = /Result|Response|Output|List|Upload|Delete/;
+const S3_ELEMENT = /<(Bucket|Key|KeyCount|Prefix|IsTruncated|UploadId|ETag)>/;
+
 export class S3Client {
   readonly #settings: S3Settings;
   readonly #retryPolicy: RetryPolicy;
@@ -106,10 +109,11 @@ export class S3Client {
     for (let tries = 1; ; tries++) {
       try {
         const response = await this.send(request);
-        const xml = await readText(response);
+        const text = await readText(response);
+        const xml = plainXml(text);
         const error = errorWithin(request, response, xml);
         if (error !== undefined) throw error;
-        if (!isFromS3(xml, request.root)) throw notFromS3(request.what, xml);
+        if (xml === "" ? request.needsXml : !isFromS3(xml)) throw notFromS3(request.what, text);
         return { xml, headers: response.headers };
       } catch (error) {
         if (error instanceof S3Error) error.isAfterRetry = tries > 1;
@@ -139,7 +143,7 @@ export class S3Client {
     const { url, headers } = await this.#sign(request);
     const response = await this.#exchange(url, headers, request);
     if (response.status >= 200 && response.status < 300) return response;
-    throw new S3Error(request, response, await readText(response).catch(() => ""));
+    throw new S3Error(request, response, await readText(response).then(plainXml, () => ""));
   }
 
   async #sign({ method, key, query = {}, headers, body }: S3Request) {
@@ -236,7 +240,8 @@ export class S3Client {
  */
 function errorWithin(request: S3Request, response: S3Response, xml: string): S3Error | undefined {
   if (!xml.includes("<Error>")) return undefined;
-  if (!xml.includes("<DeleteResult")) return new S3Error(request, response, xml);
+  const isBatch = request.query?.["delete"] !== undefined && rootOf(xml) !== "Error";
+  if (!isBatch) return new S3Error(request, response, xml);
   return elementsOf(xml, "Error")
     .map((one) => new S3Error(request, response, one))
     .find(({ problem }) => problem === "unavailable");
@@ -250,11 +255,12 @@ function connectionError(what: string, error: Error & { code?: string }): StoreE
 
 /**
  * Whether a response is a complete answer from S3. A proxy's web page must not be taken for a
- * successful upload, nor a truncated listing for a complete one.
+ * successful upload, nor a truncated listing for a complete one. Amazon's SDKs ignore the name of
+ * the root element, so servers differ in it, and any sign of S3 is enough.
  */
-function isFromS3(xml: string, root: string | undefined): boolean {
-  if (root !== undefined) return xml.includes(`</${root}>`);
-  return /<\w+(Result|Response)[\s/>]|^(<\?xml[^>]*>)?\s*$/.test(xml);
+function isFromS3(xml: string): boolean {
+  const root = rootOf(xml);
+  return root !== undefined && (S3_ROOT.test(root) || S3_ELEMENT.test(xml));
 }
 
 export function notFromS3(what: string, text: string): StoreError {

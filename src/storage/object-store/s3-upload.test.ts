@@ -113,3 +113,27 @@ test("encryption at the server is asked for where an object begins, not in its p
   assert.throws(at({ "s3-sse": "kms" }), /must be AES256, aws:kms or/);
   assert.throws(at({ "s3-sse": "AES256", "s3-sse-kms-key-id": "k" }), /needs --s3-sse aws:kms/);
 });
+
+test("the answers to an upload in parts may have any root, as rclone's do", async (t) => {
+  for (const [first, last] of [
+    ["InitiateMultipartUpload", "CompleteMultipartUpload"],
+    ["answer", "answer"],
+  ] as const) {
+    const [start, end] = [result(first, "<UploadId>u</UploadId>"), result(last, "<ETag>1</ETag>")];
+    const { store, requests } = await scripted(t, [
+      start,
+      takes,
+      takes,
+      end,
+      listing({ x: LARGE }),
+    ]);
+    await store.put("x", zeros(LARGE));
+    assert.equal(requests[3], "POST /b/p/x?uploadId=u");
+  }
+});
+
+test("no part is sent without the id of an upload", async (t) => {
+  const { store, requests } = await scripted(t, [result("InitiateMultipartUploadResult")]);
+  await assert.rejects(store.put("x", zeros(LARGE)), /not S3's/);
+  assert.equal(requests.length, 1);
+});

@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { allocBytes, textToBytes } from "../../common/base/index.ts";
 import { ByteStream, type Chunks } from "./byte-stream.ts";
 import { type Body, bodyOf } from "./s3-body.ts";
-import { type S3Client, S3Error, type Subject } from "./s3-client.ts";
+import { notFromS3, type S3Client, S3Error, type Subject } from "./s3-client.ts";
 import { StoreError } from "./store.ts";
 import { element, textOf } from "./xml.ts";
 
@@ -85,9 +85,9 @@ export class S3Uploader {
   async #putInParts(upload: Upload, first: Uint8Array, rest: ByteStream): Promise<void> {
     const { object } = upload;
     const begin = { ...object, query: { uploads: "" }, headers: this.#encryption };
-    const root = "InitiateMultipartUploadResult";
-    const { xml } = await this.#client.call({ ...begin, method: "POST", root });
+    const { xml } = await this.#client.call({ ...begin, method: "POST", needsXml: true });
     const query = { uploadId: textOf(xml, "UploadId") };
+    if (query.uploadId === "") throw notFromS3(object.what, xml);
     try {
       const parts = await this.#sendParts({ ...object, query }, first, rest);
       await this.#complete(upload, query, parts);
@@ -132,7 +132,7 @@ export class S3Uploader {
   async #complete(upload: Upload, query: { uploadId: string }, parts: Part[]): Promise<void> {
     const end = { ...upload.object, query, body: await listOf(parts) };
     try {
-      await this.#client.call({ ...end, method: "POST", root: "CompleteMultipartUploadResult" });
+      await this.#client.call({ ...end, method: "POST", needsXml: true });
     } catch (error) {
       if (!(error instanceof S3Error)) throw error;
       // If the answer to an earlier try was lost, the object exists, and its upload no longer does.

@@ -12,7 +12,7 @@ import { freshFile } from "../../../test/lib/daemon.ts";
 import type { StoreOptions } from "./open.ts";
 import { s3Settings } from "./s3-settings.ts";
 import { type Answer, fails, KEYS, listing, says, scripted, takes, zeros } from "./testkit.ts";
-import { element, textOf } from "./xml.ts";
+import { element, plainXml, textOf } from "./xml.ts";
 
 test("a failure is repeated only if it may pass, and only so often", async (t) => {
   const slow = fails(503, "SlowDown");
@@ -116,6 +116,41 @@ test("a list begins after a name, and has the server's dates", async (t) => {
   assert.match(requests[0]!, /start-after=p%2Fx/);
 });
 
+test("a list is read in each spelling that XML allows, and under any root", async (t) => {
+  const row = "<Contents><Key>p/a&amp;b</Key><Size>1</Size></Contents>";
+  for (const page of [
+    `<ListObjectsV2Output>${row}</ListObjectsV2Output>`,
+    `\ufeff<?xml version="1.0"?>\n<!-- <Error> -->\n<answer xmlns="urn:x">${row}</answer >\n`,
+    `<s3:ListBucketResult>${row.replaceAll(/<\/?/g, "$&s3:")}</s3:ListBucketResult>`,
+    `<ListBucketResult>${row.replaceAll(/<\w+/g, '$& xmlns=""')}<Prefix/></ListBucketResult>`,
+    `<ListBucketResult>${row.replace("p/a&amp;b", "<![CDATA[p/a&b]]>")}</ListBucketResult>`,
+  ]) {
+    const { store } = await scripted(t, [says(200, page)]);
+    assert.equal(await store.sizeOf("a&b"), 1, page);
+  }
+});
+
+test("an answer without content may be one tag, but a list must be complete", async (t) => {
+  const empty = ["<ListBucketResult/>", "<ListMultipartUploads />", "<Delete/>"];
+  const { store } = await scripted(
+    t,
+    empty.map((xml) => says(200, xml)),
+  );
+  assert.deepEqual(await Array.fromAsync(store.list("")), []);
+  await store.sweep("", 0);
+  await store.delete(["x"]);
+  for (const xml of ["", "<ListBucketResult><Prefix>p/</Prefix>", "<p>Blocked</p>", "{}"]) {
+    const other = await scripted(t, Array<Answer>(3).fill(says(200, xml)));
+    await assert.rejects(Array.fromAsync(other.store.list("")), /not S3's/);
+  }
+});
+
+test("NoSuchUpload in place of a list of uploads means that there are none", async (t) => {
+  const { store } = await scripted(t, [fails(404, "NoSuchUpload"), fails(404, "NoSuchBucket")]);
+  await store.sweep("", 0);
+  await assert.rejects(store.sweep("", 0), /NoSuchBucket/);
+});
+
 test("the size of an object costs one request, and a lost bucket is no lost object", async (t) => {
   const answers = [listing({ x: 3, xy: 4 }), listing({ xy: 4 }), fails(404, "NoSuchBucket")];
   const { store } = await scripted(t, answers);
@@ -200,7 +235,7 @@ test("fuzz: any text passes through XML, and any XML gives a text", () => {
   const parts = fc.constantFrom("<K>", "</K>", "&", "#", "x", "110000", "amp", "41", ";");
   const texts = fc.oneof(fc.string({ unit: "grapheme" }), fc.string({ unit: parts }));
   const property = fc.property(texts, (any) => {
-    assert.equal(textOf(element("K", any), "K"), any);
+    assert.equal(textOf(plainXml(element("K", any)), "K"), any);
     assert.ok(textOf(`<K>${any}`, "K").length <= any.length);
   });
   fc.assert(property, { numRuns: 500 });

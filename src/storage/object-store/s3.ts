@@ -98,7 +98,7 @@ export class S3Store implements ObjectStore {
     const start = after === "" ? {} : { "start-after": this.#prefix + after };
     const query = { "list-type": "2", prefix: this.#prefix + prefix, ...start };
     const cursors = { "continuation-token": "NextContinuationToken" };
-    for await (const page of this.#pages({ ...bucket, query }, "ListBucketResult", cursors)) {
+    for await (const page of this.#pages({ ...bucket, query }, cursors)) {
       for (const entry of elementsOf(page, "Contents")) {
         const name = textOf(entry, "Key").slice(this.#prefix.length);
         const storedMs = Date.parse(textOf(entry, "LastModified")) || undefined;
@@ -153,8 +153,11 @@ export class S3Store implements ObjectStore {
     const bucket = { what: `cannot remove unfinished uploads in ${this.url}`, signal };
     const query = { uploads: "", prefix: this.#prefix + prefix };
     const cursors = { "key-marker": "NextKeyMarker", "upload-id-marker": "NextUploadIdMarker" };
-    const pages = this.#pages({ ...bucket, query }, "ListMultipartUploadsResult", cursors);
-    for await (const page of pages) {
+    // rclone answers NoSuchUpload in place of an empty list.
+    const pages = await Array.fromAsync(this.#pages({ ...bucket, query }, cursors)).catch(
+      unlessGone,
+    );
+    for (const page of pages ?? []) {
       for (const upload of elementsOf(page, "Upload")) {
         const [key, uploadId] = [textOf(upload, "Key"), textOf(upload, "UploadId")];
         if (!key.startsWith(query.prefix)) continue;
@@ -184,14 +187,13 @@ export class S3Store implements ObjectStore {
    */
   async *#pages(
     subject: Subject,
-    root: string,
     cursors: Readonly<Record<string, string>>,
   ): AsyncIterable<string> {
     const seen = new Set([""]);
     for (let query = subject.query ?? {}; ; ) {
-      const { xml } = await this.#client.call({ ...subject, method: "GET", query, root });
+      const { xml } = await this.#client.call({ ...subject, method: "GET", query, needsXml: true });
       yield xml;
-      if (textOf(xml, "IsTruncated") !== "true") return;
+      if (textOf(xml, "IsTruncated").trim().toLowerCase() !== "true") return;
       const next = Object.entries(cursors).map(([name, from]) => [name, textOf(xml, from)]);
       const position = next.map(([, value]) => value).join("");
       if (seen.has(position)) {

@@ -54,9 +54,16 @@ export async function backUpAndRestore(kind: Kind, bucket: Bucket): Promise<void
   const utl = (...words: string[]) => output(...variables, utlProgram("quord"), "backup", ...words);
   const holds = (value: string) => async () =>
     (await utl("get", ...place, "a").catch(() => "")).includes(value);
+  // These values do not compress, so the snapshot is uploaded in parts.
+  for (let i = 0; i < 10; i++) {
+    const command = [ctlProgram("etcd"), ...PATIENT, ...flags, "put", `large/${i}`];
+    await output("sh", "-c", 'head -c 1000000 /dev/urandom | "$@"', "sh", ...command);
+  }
+  const large = await etcdctl(...flags, "get", "large/9", "-w", "json");
   await put("first");
   const program = [serverProgram("quord"), "backup", "--to", ...place, ...flags];
   const backup = await new Daemon("env", [...variables, ...program]).until(holds("first"));
+  assert.ok(relay.requests.some((request) => request.includes("partNumber=2")));
   let refusals = 0;
   relay.fault = (request) => (request.startsWith("PUT") && ++refusals <= 3 ? "503" : undefined);
   await put("second");
@@ -70,5 +77,7 @@ export async function backUpAndRestore(kind: Kind, bucket: Bucket): Promise<void
   const asRoot = [`--endpoints=${restored.endpoint}`, "--user=root:secret"];
   const value = await etcdctl(...asRoot, "get", "a", "--print-value-only");
   assert.equal(value, kind === "quord" ? "second\n" : "first\n");
+  const copy = await etcdctl(...asRoot, "get", "large/9", "-w", "json");
+  assert.ok(JSON.parse(copy).kvs[0].value === JSON.parse(large).kvs[0].value);
   await restored.stop();
 }

@@ -1,5 +1,5 @@
 /**
- * `npm run suite -- backup-store [--quick | --large]`: archives in a real S3 server, behind a relay that lets
+ * `npm run suite -- backup-store [--quick | --large]`: archives in two real S3 servers, behind a relay that lets
  * requests fail, and on full disks. Everything runs in a network of its own. `--large` only sends
  * 2 GiB there and back, and prints the memory that this took.
  */
@@ -32,10 +32,12 @@ import { Pki } from "../../lib/pki.ts";
 import { freshDir, run } from "../../lib/processes.ts";
 import { needS3Server, startS3Server } from "./s3-server.ts";
 import { backUpAndRestore, type Bucket } from "./commands.ts";
+import { needRclone, startRclone } from "./rclone.ts";
 import { type Fault, Relay } from "./relay.ts";
 import { noise, thereAndBack } from "./transfer.ts";
 
 needS3Server();
+needRclone();
 needPeer("etcd");
 if (!isWithin()) {
   const status = runWithin();
@@ -49,14 +51,14 @@ const volumes = smallDisk(isLarge ? 2400 : 160);
 const server = await startS3Server(volumes, ["-s3.domainName=s3.test"]);
 const relay = await new Relay(server.port).listen();
 const KEY_FILE = freshFile("key", randomBytes(32).toString("hex"));
-const BUCKET: Bucket = {
-  variables: Object.entries({
-    ...server.env,
-    AWS_ENDPOINT_URL: `http://127.0.0.1:${relay.port}`,
-  }).map((pair) => pair.join("=")),
-  keyFile: KEY_FILE,
-  relay,
-};
+const BUCKET = bucketBehind(relay);
+const rclone = await startRclone();
+
+function bucketBehind(front: Relay): Bucket {
+  const env = { ...server.env, AWS_ENDPOINT_URL: `http://127.0.0.1:${front.port}` };
+  const variables = Object.entries(env).map((pair) => pair.join("="));
+  return { variables, keyFile: KEY_FILE, relay: front };
+}
 
 function smallDisk(mebibytes: number): string {
   const dir = `${freshDir()}/disk`;
@@ -234,6 +236,28 @@ const CHECKS: Record<string, () => Promise<void>> = {
 
   "the commands take snapshots of etcd, and restore one": () => backUpAndRestore("etcd", BUCKET),
 
+  async "the commands back quord up to rclone, and restore it"() {
+    await backUpAndRestore("quord", bucketBehind(await new Relay(rclone.port).listen()));
+  },
+
+  async "rclone takes uploads in parts, and its objects are listed, swept and pruned"() {
+    const endpoint = { AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${rclone.port}` };
+    const archive = open("a b+c&ü/prod", {}, endpoint);
+    await archive.store.sweep("", Date.now());
+    await thereAndBack(open("parts", {}, endpoint), 20);
+    const writer = new RunWriter(archive, CLUSTER);
+    await snap(writer, 1);
+    for (let index = 2; index <= 1101; index++) await ship(writer, index, index);
+    assert.equal((await restored(archive)).split(" ").length, 1101);
+    const { name } = await snap(writer, 1101);
+    await ship(writer, 1102, 1103);
+    const later = await Array.fromAsync(archive.store.list("", undefined, name));
+    assert.equal(later.length, 1);
+    await prune(archive, { keepMs: 0, nowMs: Date.now() });
+    assert.equal((await readCatalog(archive)).timelines[0]!.snapshots.length, 1);
+    assert.equal(await restored(archive), "state1101 a1102 a1103");
+  },
+
   async "nothing is written below the mount point of a folder, until a share is there again"() {
     for (const folder of ["", "/prod"]) {
       const [share, copy] = [freshDir(), freshDir()];
@@ -295,6 +319,6 @@ for (const [claim, check] of checks) {
   if (error !== undefined) console.log(error);
   if (error !== undefined) failed++;
 }
-await server.daemon.stop("SIGKILL");
+await Promise.all([server, rclone].map(({ daemon }) => daemon.stop("SIGKILL")));
 console.log(`${checks.length - failed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

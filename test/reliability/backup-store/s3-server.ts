@@ -7,7 +7,7 @@ import { condaProgram } from "../../lib/conda.ts";
 import { Daemon, freshFile } from "../../lib/daemon.ts";
 import { freePort, freshDir } from "../../lib/processes.ts";
 
-const KEYS = { accessKeyId: "quord-test", secretAccessKey: "quord/test+secret" };
+export const KEYS = { accessKeyId: "quord-test", secretAccessKey: "quord/test+secret" };
 
 export interface S3Server {
   /** A destination is `s3://backups/prefix`. */
