@@ -1,5 +1,12 @@
-import { equalBytes } from "../../common/base/index.ts";
-import { type Entry, isRequest } from "../../wire/proto/index.ts";
+import { Arena, EMPTY_BYTES, equalBytes } from "../../common/base/index.ts";
+import {
+  encodeInternalRequest,
+  type Entry,
+  isRequest,
+  REQUEST,
+  requestIn,
+  withStamp,
+} from "../../wire/proto/index.ts";
 import type { Archive } from "./archive.ts";
 import { ArchiveError } from "./errors.ts";
 import type { Run, Segment } from "./names.ts";
@@ -93,4 +100,18 @@ export function isSameEntry(a: Entry, b: Entry): boolean {
   return (
     a.index === b.index && a.term === b.term && a.type === b.type && equalBytes(a.data, b.data)
   );
+}
+
+/**
+ * The entry with only the id and the time of its request, which are enough to recognize a log. The
+ * result is a valid request that changes nothing. A checksum of the content is not kept, since it
+ * would let a reader test guesses of a secret. A request of the v2 API becomes an empty entry.
+ */
+export function withoutContent(entry: Entry): Entry {
+  if (!isRequest(entry)) return entry;
+  const request = requestIn(entry.data);
+  if (request === undefined) return { ...entry, data: EMPTY_BYTES };
+  const arena = new Arena(0);
+  const data = encodeInternalRequest(arena, REQUEST.authStatus, EMPTY_BYTES, request);
+  return { ...entry, data: withStamp(arena, data, request.timeMs) };
 }

@@ -19,7 +19,14 @@ export {
   isListed,
   readCatalog,
 } from "./catalog.ts";
-export { advancing, isSameEntry, readEntries, readLogTail, type LogTail } from "./entries.ts";
+export {
+  advancing,
+  isSameEntry,
+  readEntries,
+  readLogTail,
+  type LogTail,
+  withoutContent,
+} from "./entries.ts";
 export { ArchiveError, UnreadableError } from "./errors.ts";
 export { withFallback } from "./fallback.ts";
 export { type KeyNeed, keyNeedsOf } from "./plans/key-needs.ts";

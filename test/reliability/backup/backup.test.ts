@@ -11,7 +11,7 @@ import {
   type Timeline,
 } from "../../../src/storage/archive/index.ts";
 import { api, decodeMessage, isRequest } from "../../../src/wire/proto/index.ts";
-import { Auth, Cluster } from "../../lib/api.ts";
+import { Auth, Cluster, KV } from "../../lib/api.ts";
 import { until } from "../../lib/until.ts";
 import { setUp } from "./fixture.ts";
 
@@ -44,6 +44,30 @@ describe("a backup", { concurrency: 2 }, () => {
     await fixture.once();
     assert.equal((await fixture.timelines()).length, 1);
   });
+
+  for (const last of ["a compaction", "a failed transaction", "a change of members"]) {
+    test(`has no secret that was removed before it began, after ${last}`, async (t) => {
+      const { fixture, clients, put } = await setUp(t);
+      const [client, key, value] = [clients[0]!, Buffer.from("token"), Buffer.from("the secret")];
+      await client.call(KV.method.put, { key, value });
+      await client.call(KV.method.compact, { revision: BigInt(await put("token")) });
+      if (last === "a failed transaction") {
+        const failure = [{ request: { case: "requestPut" as const, value: { key, value } } }];
+        await client.call(KV.method.txn, { failure });
+      } else if (last === "a change of members") {
+        const { ID, peerURLs } = (await client.call(Cluster.method.memberList, {})).members[0]!;
+        await client.call(Cluster.method.memberUpdate, { ID, peerURLs });
+      }
+      for (let runs = 0; runs < 2; runs++) await fixture.once();
+      const [timeline, ...others] = await fixture.timelines();
+      assert.deepEqual(others, [], "the second run has recognized the log");
+      const { segments } = timeline!;
+      const batches = readEntries(fixture.archive, segments, segments[0]!.firstIndex - 1);
+      const entries = (await Array.fromAsync(batches)).flat();
+      assert.equal(Buffer.concat(entries.map(({ data }) => data)).includes(value), false);
+      assert.equal(entries.length > 1, last === "a change of members", "only then are more read");
+    });
+  }
 
   test("begins a timeline when its member has the last entry, but not the next", async (t) => {
     const flags = ["--snapshot-count=5", "--snapshot-catchup-entries=1"];
@@ -199,7 +223,7 @@ describe("a backup", { concurrency: 2 }, () => {
     await assert.rejects(fixture.make(as("guest", "other")).run(), /permission denied.*role root/);
     const tokens = [(await logIn()).token];
     await fixture.once(as("root", users.root));
-    tokens.push((await logIn()).token);
+    for (let logins = 0; logins < 3; logins++) tokens.push((await logIn()).token);
     await fixture.once(as("root", users.root));
     const [{ snapshots, segments }] = (await fixture.timelines()) as [Timeline];
     const parts: Uint8Array[] = [];

@@ -1,5 +1,5 @@
 import type { Entry } from "../../../wire/proto/index.ts";
-import { isSameEntry } from "../../../storage/archive/index.ts";
+import { isSameEntry, withoutContent } from "../../../storage/archive/index.ts";
 import type { Context } from "./context.ts";
 import type { Batch } from "./events.ts";
 import type { Shipper } from "./shipper.ts";
@@ -80,9 +80,14 @@ export class Follower {
  */
 function mismatchOf(known: readonly Entry[], batch: Batch): string | undefined {
   const { entries, confirmedIndex } = batch;
-  const other = known.find((entry, at) => at < entries.length && !isSameEntry(entry, entries[at]!));
+  const other = known.find((entry, at) => at < entries.length && !isCopyOf(entry, entries[at]!));
   if (other !== undefined) return `the member has another entry ${other.index}`;
   const last = known.at(-1)?.index ?? 0;
   if (confirmedIndex === 0 || confirmedIndex >= last) return undefined;
   return `the log of the cluster ends at entry ${confirmedIndex}, before ${last}`;
+}
+
+/** The backup has no content of the entries up to a timeline's first snapshot. */
+function isCopyOf(known: Entry, sent: Entry): boolean {
+  return isSameEntry(known, sent) || isSameEntry(known, withoutContent(sent));
 }

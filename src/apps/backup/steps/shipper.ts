@@ -1,6 +1,12 @@
 import { assert } from "../../../common/base/index.ts";
 import { type Entry, entryTimeMs, isRequest } from "../../../wire/proto/index.ts";
-import type { RunWriter, Segment, Snapshot, LogTail } from "../../../storage/archive/index.ts";
+import {
+  type LogTail,
+  type RunWriter,
+  type Segment,
+  type Snapshot,
+  withoutContent,
+} from "../../../storage/archive/index.ts";
 import type { Context, Parent } from "./context.ts";
 
 /** At this bound the stream is no longer read, and further entries wait in the member's log. */
@@ -43,6 +49,11 @@ export interface ShipperStart {
   readonly revision: number;
   /** The end of the timeline to continue. Without a tail, the run begins a new timeline. */
   readonly tail?: LogTail;
+  /**
+   * The index of a new timeline's first snapshot. No restore replays the entries up to this index,
+   * and they may hold a secret that was removed since, so they are stored without their content.
+   */
+  readonly snapshotIndex?: number;
 }
 
 /** Buffers the entries of one timeline, and uploads them in segments, one after the other. */
@@ -57,6 +68,7 @@ export class Shipper {
   shippedIndex: number;
   readonly #context: Context;
   readonly #clusterId: bigint;
+  readonly #snapshotIndex: number;
   readonly #groups: EntryGroup[] = [];
   #state: State;
   #bytes = 0;
@@ -67,9 +79,11 @@ export class Shipper {
   #lastRun: Parent["run"] | undefined;
   #writer: RunWriter | undefined;
 
-  constructor(context: Context, { clusterId, index, revision, tail }: ShipperStart) {
+  constructor(context: Context, start: ShipperStart) {
+    const { clusterId, index, revision, tail, snapshotIndex = 0 } = start;
     this.#context = context;
     this.#clusterId = clusterId;
+    this.#snapshotIndex = snapshotIndex;
     this.receivedIndex = this.shippedIndex = index;
     this.#revision = revision;
     this.tail = tail?.entries ?? [];
@@ -162,7 +176,9 @@ export class Shipper {
       bytes += this.#groups[count++]!.bytes;
     }
     const groups = this.#groups.slice(0, count);
-    const entries = groups.flatMap((group) => group.entries);
+    const entries = groups
+      .flatMap((group) => group.entries)
+      .map((entry) => (entry.index > this.#snapshotIndex ? entry : withoutContent(entry)));
     const facts = { revision: groups.at(-1)!.revision, ...timesOf(groups) };
     context.emit({ kind: "put-segment", writer: this.writer()!, entries, facts });
     this.#state = { kind: "uploading", count, beganMs: context.nowMs };

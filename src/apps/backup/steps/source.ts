@@ -8,9 +8,9 @@ import { Shipper } from "./shipper.ts";
 import type { Snapshotter } from "./snapshotter.ts";
 
 /**
- * A new timeline also stores this many entries from before its first snapshot. One of them is
- * nearly always a request. A later run needs a request to recognize the log, and so can continue
- * the timeline even if nothing was written in between.
+ * A later run needs a request to recognize the log, even if nothing was written in between. So a
+ * new timeline's log begins with the last entry of its first snapshot. If that entry is not a
+ * request, as after an election, the log begins this many entries earlier.
  */
 const EARLIER_ENTRIES = 16;
 
@@ -112,7 +112,13 @@ export class Source {
   received(batch: Batch): void {
     const state = this.#state;
     if (state.kind === "ended" || !this.#isOwn(batch.clusterId)) return;
-    if (state.kind === "following") return this.#follow(state.follower, batch);
+    if (state.kind === "following") {
+      const { follower, firstIndex } = state;
+      if (!this.#needsEarlierEntries(batch, firstIndex)) return this.#follow(follower, batch);
+      const index = Math.max(0, firstIndex! - EARLIER_ENTRIES - 1);
+      this.#state = { ...state, follower: this.#followAfter(index) };
+      return;
+    }
     if (batch.confirmedIndex === 0) return this.#context.emit({ kind: "read" });
     this.#snapshotter.fetch(batch.clusterId, batch.settings);
     this.#state = { kind: "beginning" };
@@ -130,10 +136,8 @@ export class Source {
     this.#snapshotter.fetched(file);
     context.status.problems.delete("snapshot");
     if (kind === "beginning") {
-      const start = {
-        index: Math.max(0, file.index - EARLIER_ENTRIES - 1),
-        revision: file.revision,
-      };
+      const { index, revision } = file;
+      const start = { index: Math.max(0, index - 1), revision, snapshotIndex: index };
       this.shipper = new Shipper(context, { clusterId: this.#clusterId!, ...start });
       const follower = new Follower(context, this.shipper, this.#endpoint);
       this.#state = { kind: "following", follower, firstIndex: file.index };
@@ -175,13 +179,23 @@ export class Source {
       firstIndex !== undefined &&
       this.shipper!.tail.length === 0
     ) {
-      this.shipper!.skipTo(firstIndex);
-      const follower = new Follower(this.#context, this.shipper!, endpoint);
-      this.#state = { kind: "following", follower };
+      this.#state = { kind: "following", follower: this.#followAfter(firstIndex) };
       return;
     }
     this.#rounds.failed(endpoint, failure);
     this.#moveOn();
+  }
+
+  /** Whether a new timeline's log would begin at `firstIndex`, with an entry that is no request. */
+  #needsEarlierEntries({ entries: [first] }: Batch, firstIndex: number | undefined): boolean {
+    if (first === undefined || first.index !== firstIndex || first.index === 1) return false;
+    return this.shipper!.tail.length === 0 && !isRequest(first);
+  }
+
+  /** Lets a new timeline, which has no entries yet, begin after another index. */
+  #followAfter(index: number): Follower {
+    this.shipper!.skipTo(index);
+    return new Follower(this.#context, this.shipper!, this.#endpoint);
   }
 
   #follow(follower: Follower, batch: Batch): void {

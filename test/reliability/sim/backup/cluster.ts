@@ -3,10 +3,12 @@ import { hash } from "node:crypto";
 import { Arena, EMPTY_BYTES, textToBytes } from "../../../../src/common/base/index.ts";
 import {
   api,
+  encodeInternalRequest,
   encodeMessage,
   type Entry,
   ENTRY_TYPE,
   isRequest,
+  REQUEST,
   withStamp,
 } from "../../../../src/wire/proto/index.ts";
 import type { Identity } from "../../../../src/storage/archive/index.ts";
@@ -96,7 +98,10 @@ export class Cluster {
   put(): void {
     const put = { key: textToBytes("key"), value: textToBytes(`${this.#name} ${this.bySum.size}`) };
     const stampMs = this.#world.clock("leader");
-    const request = encodeMessage(api.InternalRaftRequest, { put });
+    // As in a real cluster, no two requests have the same id.
+    const id = { member: 1, sequence: parseInt(hash("md5", put.value).slice(0, 12), 16) };
+    const body = encodeMessage(api.PutRequest, put);
+    const request = encodeInternalRequest(this.#arena, REQUEST.put, body, id);
     this.#append(withStamp(this.#arena, request, stampMs), stampMs, this.latest);
   }
 
