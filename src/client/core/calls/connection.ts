@@ -22,6 +22,8 @@ export interface ClientConnection {
   readonly isSuspect?: boolean;
   /** True while a unary call waits for its answer. */
   readonly isWaiting?: boolean;
+  /** When bytes of the server last arrived, by `performance.now()`. */
+  readonly heardMs?: number;
   readonly peer: ConnectionInfo;
   close(): void;
   /** Closes the connection after its last call has ended. */

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { createServer as createHttpServer } from "node:http";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import { Duplex } from "node:stream";
 import { after, test } from "node:test";
 import { MockTimers, useVirtualTime } from "../../../common/timers/testkit.ts";
 import { GrpcServerConnection, GrpcService, type ServerCall } from "../../../wire/grpc/index.ts";
 import { BufferPool } from "../../../wire/http2/index.ts";
 import { writeOutput } from "../../../wire/sockets/index.ts";
-import { type Channel, connectChannel, keepaliveOf } from "./channel.ts";
+import { Channel, connectChannel, keepaliveOf } from "./channel.ts";
 import { parseEndpoint } from "./endpoint.ts";
 import type { DialOptions, StatusError } from "../calls/connection.ts";
 
@@ -257,6 +258,39 @@ test("a server has 20 seconds to send its settings", async (t) => {
   await time.pass(1000);
   await attempt;
   assert.equal(reason, "error reading server preface: i/o timeout");
+});
+
+/** A channel whose link takes `bytesPerMs` of its output. Call `useVirtualTime` first. */
+async function dialSlowly(bytesPerMs: number, options: Partial<DialOptions>): Promise<Channel> {
+  const endpoint = await serve((call) => {
+    call.onMessage = () => call.send(Uint8Array.of(1));
+    call.onHalfClose = () => call.end({ code: 0, message: "" });
+  });
+  const socket = connect(Number(endpoint.split(":")[1]), "127.0.0.1").setNoDelay();
+  sockets.push(socket);
+  const link = new Duplex({
+    read: () => {},
+    write: (chunk: Buffer, _, done) => {
+      const bytes = Buffer.from(chunk);
+      setTimeout(() => socket.write(bytes, done), bytes.length / bytesPerMs);
+    },
+  });
+  socket.on("data", (chunk) => link.push(chunk));
+  const channel = new Channel(link as Socket, parseEndpoint(endpoint), { ...OPTIONS, ...options });
+  await channel.settled();
+  return channel;
+}
+
+test("a server is not taken for dead while a slow link carries a long request to it", async (t) => {
+  useVirtualTime(t);
+  const calls = [{ silenceMs: 9000 }, { keepAliveMs: 10_000, keepAliveTimeoutMs: 1000 }].map(
+    async (options) => {
+      const channel = await dialSlowly(36, options);
+      t.after(() => channel.close());
+      assert.equal((await channel.unary(ECHO, new Uint8Array(700_000), NO_METADATA))[0], 1);
+    },
+  );
+  await Promise.all(calls);
 });
 
 test("pings, and the time for their answers, are those of grpc-go", () => {

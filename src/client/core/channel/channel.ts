@@ -37,6 +37,8 @@ const TICK_MS = 1000;
 const FRAME_SILENCE_MS_MIN = 250;
 /** Time to connect, and to answer a ping, as in grpc-go. */
 const TIMEOUT_MS = 20_000;
+/** A write that takes this long has waited for the network, and not only for the kernel. */
+const BLOCKED_MS_MIN = 100;
 
 /**
  * Connects to a server and waits for its HTTP/2 settings. Rejects with an error whose message is
@@ -76,6 +78,7 @@ export function keepaliveOf(
 export class Channel implements ClientConnection {
   readonly peer: ConnectionInfo;
   onLost: DialOptions["onLost"];
+  heardMs = 0;
   readonly #socket: Socket;
   readonly #grpc: GrpcClientConnection;
   readonly #sendBytesMax: number;
@@ -85,6 +88,8 @@ export class Channel implements ClientConnection {
   readonly #silence: SilenceDetector | undefined;
   #unaryCalls = 0;
   #flushing = false;
+  /** When a write last filled the socket's buffer. */
+  #blockedMs = 0;
   #closesWhenIdle = false;
 
   /** `socket` must already be connected. */
@@ -215,12 +220,27 @@ export class Channel implements ClientConnection {
     const socket = this.#socket;
     socket.on("data", (chunk) => {
       this.#silence?.heard();
-      this.#grpc.receive(chunk, performance.now());
+      this.heardMs = performance.now();
+      this.#grpc.receive(chunk, this.heardMs);
     });
-    socket.on("drain", () => this.#flush());
+    socket.on("drain", () => this.#drained());
     socket.on("end", () => this.#lost("EOF"));
     socket.on("error", (error) => this.#lost(readError(error, this.peer)));
     socket.on("close", () => this.#lost("EOF"));
+  }
+
+  /**
+   * On a slow link, a ping or a probe queues behind a long request, and the server has nothing to
+   * say meanwhile. But a full socket drains only if the server's side acknowledges bytes, so that
+   * counts like an empty message of the server.
+   */
+  #drained(): void {
+    const nowMs = performance.now();
+    if (nowMs - this.#blockedMs >= BLOCKED_MS_MIN) {
+      this.#silence?.heard();
+      this.#grpc.receive(EMPTY_BYTES, nowMs);
+    }
+    this.#flush();
   }
 
   #lost(reason: string): void {
@@ -246,7 +266,8 @@ export class Channel implements ClientConnection {
   #flush(): void {
     this.#flushing = false;
     this.#grpc.openWaiting();
-    writeOutput(this.#socket, this.#grpc);
+    const written = writeOutput(this.#socket, this.#grpc);
+    if (written > 0 && this.#socket.writableNeedDrain) this.#blockedMs = performance.now();
     if (this.#grpc.closeReason === undefined || !this.#socket.writable) return;
     // Unsent bytes belong to calls that have ended. A server that does not read them would keep
     // the socket, and with it the process, alive.
