@@ -1,8 +1,10 @@
 import { systemErrorText } from "../../common/base/index.ts";
+import { after } from "../../common/timers/index.ts";
 import { type api, CODE, unpackEntries } from "../../wire/proto/index.ts";
 import {
   backup,
   Client,
+  type ClientConnection,
   type ClientOptions,
   type Credentials,
   Deadline,
@@ -24,13 +26,15 @@ import type { Batch, Failure, SnapshotFile } from "./steps/events.ts";
 export interface Access extends Credentials, Pick<ClientOptions, "dial"> {
   /**
    * The backup disconnects from a member that takes longer than this to accept the login, or to
-   * show that it is up to date.
+   * show that it is up to date. The time that data needs to cross a slow link does not count.
    */
   readonly timeoutMs: number;
 }
 
 /** A member commits its page file before a snapshot, which may take long on a busy disk. */
 const SNAPSHOT_SILENCE_MS = 60_000;
+/** A member that has sent all its entries sends a further response after at most this time. */
+const ROUND_MS = 200;
 /** The id becomes a part of a name in the destination, so no other text is taken. */
 const DIRECTORY_ID = /^[\da-f]{16}$/;
 
@@ -44,6 +48,7 @@ export class Link {
   readonly #timeoutMs: number;
   readonly #ended = new AbortController();
   readonly #signal: AbortSignal;
+  #connection: ClientConnection | undefined;
   #holders = 1;
   #server: Identity["server"];
 
@@ -58,8 +63,10 @@ export class Link {
       lookUp: undefined,
       attemptsMax: 1,
       dialTimeoutMs: timeoutMs,
-      dial: (...args) =>
-        dials++ === 0 ? dial(...args) : Promise.reject(new Error("the member is stopping")),
+      dial: async (...args) => {
+        if (dials++ > 0) throw new Error("the member is stopping");
+        return (this.#connection = await dial(...args));
+      },
       onConnection: (event) => "reason" in event && this.#ended.abort(new Error(event.reason)),
     });
   }
@@ -70,20 +77,23 @@ export class Link {
     const stream = await this.#open(this.#client.stream(backup.entries), request);
     let settings: api.ReplaySettings | undefined;
     try {
-      // Only the time spent waiting for the member counts toward its timeout, not the time that the
-      // caller takes to handle a batch.
-      for (let leftMs = this.#timeoutMs; ; ) {
-        const deadline = Deadline.in(leftMs);
-        const response = await this.#wait(stream.next(), deadline, silent);
+      for (let unconfirmedMs = 0; unconfirmedMs < this.#timeoutMs; ) {
+        const askedMs = performance.now();
+        const response = await this.#receive(stream.next(), this.#timeoutMs, silent);
         if (response === undefined) throw new Error("the member has ended the stream");
         const { header, revision, confirmedIndex, directoryId: directory } = response;
         if (DIRECTORY_ID.test(directory))
           this.#server = { member: header.memberId.toString(16), directory };
-        leftMs = confirmedIndex > 0 ? this.#timeoutMs : deadline.remainingMs!;
         settings ??= present(response.settings, backup.entries, "its settings");
         const entries = entriesOf(response);
+        // A confirmation queues behind the entries that were sent before it. So only the member's
+        // pauses count: one for each response that reaches the end of its log.
+        if (confirmedIndex > 0) unconfirmedMs = 0;
+        else if (revision > 0 || entries.length === 0)
+          unconfirmedMs += Math.min(ROUND_MS, performance.now() - askedMs);
         yield { clusterId: header.clusterId, settings, entries, revision, confirmedIndex };
       }
+      throw silent();
     } finally {
       stream.cancel();
     }
@@ -119,7 +129,7 @@ export class Link {
     const stream = await this.#open(this.#client.stream(maintenance.snapshot), {});
     try {
       for (;;) {
-        const piece = await this.#wait(stream.next(), Deadline.in(SNAPSHOT_SILENCE_MS));
+        const piece = await this.#receive(stream.next(), SNAPSHOT_SILENCE_MS);
         if (piece === undefined) return;
         yield piece.blob;
       }
@@ -138,9 +148,25 @@ export class Link {
     return stream;
   }
 
-  async #wait<T>(work: Promise<T>, deadline: Deadline, late = noAnswer): Promise<T> {
+  /** Waits for a message for as long as bytes keep arriving, with pauses below `silenceMs`. */
+  async #receive<T>(message: Promise<T>, silenceMs: number, late = noAnswer): Promise<T> {
+    const silence = Promise.withResolvers<never>();
+    const check = (): void => {
+      const leftMs = (this.#connection?.heardMs ?? -Infinity) + silenceMs - performance.now();
+      if (leftMs > 0) timer = after(Math.ceil(leftMs), check);
+      else silence.reject(late());
+    };
+    let timer = after(silenceMs, check);
     try {
-      return await within(work, { deadline, signal: this.#signal }, late);
+      return await this.#wait(Promise.race([message, silence.promise]), Deadline.never);
+    } finally {
+      timer.stop();
+    }
+  }
+
+  async #wait<T>(work: Promise<T>, deadline: Deadline): Promise<T> {
+    try {
+      return await within(work, { deadline, signal: this.#signal }, noAnswer);
     } catch (error) {
       this.#signal.throwIfAborted();
       throw error;
