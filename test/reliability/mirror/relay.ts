@@ -10,6 +10,8 @@ interface Pair {
 /** A TCP proxy before a member. It can hold bytes back, and deliver them after the client has gone. */
 export class Relay {
   endpoint = "";
+  /** The bytes that the member has sent, on all connections. */
+  answerBytes = 0;
   readonly #server = createServer();
   readonly #pairs = new Set<Pair>();
   #state: "open" | "silent" | "cut" = "open";
@@ -71,6 +73,7 @@ export class Relay {
     if (this.#state === "silent") cork(pair);
     for (const socket of [near, far]) socket.setNoDelay().on("error", () => {});
     far.on("data", (bytes) => near.write(bytes)).on("close", () => near.destroy());
+    far.on("data", (bytes) => (this.answerBytes += bytes.length));
     near.on("close", () => this.#pairs.delete(pair) && far.destroy());
     near.on("data", (bytes) => {
       if (this.#trigger !== undefined && bytes.includes(this.#trigger.text)) {

@@ -93,6 +93,12 @@ test("a comparison writes only what differs, and counts or prunes extra keys", a
   assert.deepEqual([status, String(out), await to.revision()], [0, "3\n", revision]);
 });
 
+test("with --prune, too, each value is read from the source only once", async (t) => {
+  const [from, to] = [await site(t, numbered(10, "x".repeat(50_000)).join(" ")), await site(t)];
+  assert.equal(String((await once(from, to, "--prune")).out), "10\n");
+  assert.ok(from.relay.answerBytes < 1.1 * 500_000, `${from.relay.answerBytes} bytes`);
+});
+
 test("keys can get another prefix, or none", async (t) => {
   const [from, to] = [await site(t, "a/1=x"), await site(t)];
   await once(from, to, "--prefix=a/", "--no-dest-prefix");

@@ -15,6 +15,7 @@ import { Batch, type Change, effectOf, isSkipped, renamed, type Settings } from 
 import { Comparison, hasData } from "./comparison.ts";
 import { CopiedChanges } from "./copied.ts";
 import { covers, isOneStore, SeenHistory } from "./identity.ts";
+import { readAhead } from "./read-ahead.ts";
 import { Interruption, type NextResponse, Refusal, Side, unless } from "./side.ts";
 import type { UnansweredWrite } from "./unanswered.ts";
 import { Writer } from "./writer.ts";
@@ -25,6 +26,8 @@ const RETRY_MS = 500;
 const WRITES_MAX = 8;
 /** A larger revision is copied in several transactions. */
 const REVISION_BYTES_MAX = 16 << 20;
+/** Changes of the source that wait in memory, as during a comparison. */
+const AHEAD_BYTES_MAX = 64 << 20;
 
 interface Session {
   readonly source: Side;
@@ -183,15 +186,18 @@ export class Mirror {
     if (revision >= this.#skipsUpTo) this.#skipsUpTo = 0;
   }
 
-  #watch(source: Side, startRevision: number): Promise<NextResponse> {
-    return source.watch({ startRevision, prevKv: this.#settings.skipsLeased });
+  async #watch(source: Side, startRevision: number): Promise<NextResponse> {
+    const next = await source.watch({ startRevision, prevKv: this.#settings.skipsLeased });
+    return readAhead(next, AHEAD_BYTES_MAX);
   }
 
   async #compare(session: Session): Promise<Compared> {
     const { source, destination, revision, isReadable, isNested } = session;
     const settings = this.#settings;
     const at = { revision };
-    const mayDelete = settings.prunes && (await hasData(source.pairs(at), settings));
+    // The values would cross the link twice. With `keysOnly`, etcd may leave out the lease.
+    const firstPairs = source.pairs(at, { keysOnly: !settings.skipsLeased, limit: 1 });
+    const mayDelete = settings.prunes && (await hasData(firstPairs, settings));
     const comparison = new Comparison(settings, {
       copied: this.#copied,
       skipsUpTo: this.#skipsUpTo,

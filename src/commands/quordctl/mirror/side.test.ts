@@ -59,3 +59,16 @@ test("a refusal for the share of lists interrupts the mirror, and does not end i
   const side = new Side("source", { client, prefix: Uint8Array.of(1) }, new AbortController());
   await assert.rejects(side.pairs({ revision: 0 }).next(), Interruption);
 });
+
+test("the largest page has the time to cross half of a link of 1 Mbit/s", async (t) => {
+  const client = fakeClient({
+    unary: (_path, _request, { timeoutMs, receiveBytesMax }) => {
+      const bytesPerMs = 500 / 8;
+      assert.ok(timeoutMs! * bytesPerMs > receiveBytesMax!);
+      return encodeMessage(api.RangeResponse, { header: { revision: 7 } });
+    },
+  });
+  t.after(() => client.close());
+  const side = new Side("source", { client, prefix: Uint8Array.of(1) }, new AbortController());
+  assert.deepEqual(await Array.fromAsync(side.pairs({ revision: 0 })), []);
+});

@@ -18,8 +18,11 @@ import { isTooLarge, NO_RESUME, WATCH, whyCanceled } from "../../../client/recip
 
 /** The least time for a call that carries no data. After it, the mirror says what it waits for. */
 const PROBE_MS = 5_000;
-/** The time for a page or a transaction, which may cross a slow link. */
-const CALL_MS = 120_000;
+/**
+ * The time for a page or a transaction. At 1 Mbit/s, the largest page takes 140 s beside the watch,
+ * and so do the largest transactions of a comparison together.
+ */
+const CALL_MS = 300_000;
 /** Pages aim at `bytes`. One above `bytesMax` is not received, and a single key is read instead. */
 const PAGE = { keysFirst: 16, keysMax: 1_000, growth: 8, bytes: 1 << 20, bytesMax: 8 << 20 };
 
@@ -99,22 +102,27 @@ export class Side implements Place {
   }
 
   /** The present revision, by a linearizable read. */
-  async revision(): Promise<number> {
+  async revision(deadline = this.#probeDeadline()): Promise<number> {
     const request = { key: this.range.key, countOnly: true };
-    const { header } = await this.call(kv.range, request, { deadline: this.#probeDeadline() });
+    const { header } = await this.call(kv.range, request, { deadline });
     return header.revision;
   }
 
   /**
    * Yields the pairs in key order. After a compaction it moves `at` to the present and goes on,
-   * because a list that began again might never end between two compactions.
+   * because a list that began again might never end between two compactions. `limit` is the size
+   * of the first page.
    */
-  async *pairs(at: ReadPoint): AsyncGenerator<api.KeyValue, void> {
-    let { key } = this.range;
-    for (let limit = PAGE.keysFirst; ; ) {
-      const page = await unless("compacted", this.#page({ ...this.range, ...at, key, limit }));
+  async *pairs(
+    at: ReadPoint,
+    { keysOnly = false, limit = PAGE.keysFirst } = {},
+  ): AsyncGenerator<api.KeyValue, void> {
+    for (let { key } = this.range; ; ) {
+      const request = { ...this.range, ...at, key, limit, keysOnly };
+      const page = await unless("compacted", this.#page(request));
       if (page === undefined) {
-        at.revision = await this.revision();
+        // The answer may queue behind the changes that the watch is receiving.
+        at.revision = await this.revision(Deadline.in(CALL_MS));
         continue;
       }
       const { kvs, more } = page;
