@@ -118,7 +118,9 @@ export class Peer {
    */
   send(m: Message): void {
     const { msgapp, message } = this.#writers;
-    const stream = m.type === MESSAGE_TYPE.app ? (msgapp ?? message) : message;
+    // Unlike in etcd, appends never take the other stream. Heartbeats would wait behind them, and
+    // the later appends would overtake them once their own stream has opened.
+    const stream = m.type === MESSAGE_TYPE.app ? msgapp : message;
     if (stream === undefined ? this.#pipeline.send(m) : stream.write(m)) return;
     const { id } = this.#remote;
     this.#local.metrics.sendFailures.add(id);

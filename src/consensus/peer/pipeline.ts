@@ -1,5 +1,5 @@
 import type { Agent } from "node:http";
-import { type Message, Writer, writeRaftMessage } from "../../wire/proto/index.ts";
+import { MESSAGE_TYPE, type Message, Writer, writeRaftMessage } from "../../wire/proto/index.ts";
 import { call } from "./http/call.ts";
 import { identityFields } from "./identity.ts";
 import { hex, type Local, reasonOf, type Remote } from "./local.ts";
@@ -18,9 +18,17 @@ interface Encoded {
   readonly body: Uint8Array;
   /** Another member's id, if this one only passes the message on. */
   readonly from: bigint;
+  /** Whether it is an append with entries. */
+  readonly hasEntries: boolean;
 }
 
-/** Sends each message in a POST while there is no stream to the peer, and at most once. */
+/**
+ * Sends each message in a POST while there is no stream to the peer, and at most once.
+ *
+ * POSTs overtake each other. A peer refuses an append that arrives before an earlier one, and raft
+ * then sends both again. So while an append with entries is on its way, all later appends are left
+ * out. That counts as a loss, which makes raft wait for the first one's answer before it goes on.
+ */
 export class Pipeline {
   readonly #local: Local;
   readonly #remote: Remote;
@@ -30,8 +38,9 @@ export class Pipeline {
   readonly #waiting: Encoded[] = [];
   #waitingBytes = 0;
   #requests = 0;
+  #isSendingEntries = false;
 
-  /** `onLoss` is called for each POST that fails. */
+  /** `onLoss` is called for each POST that fails, and for entries that are left out. */
   constructor(local: Local, remote: Remote, agent: () => Agent, onLoss: () => void) {
     this.#local = local;
     this.#remote = remote;
@@ -42,12 +51,19 @@ export class Pipeline {
 
   /** Queues a message. Returns false if the queue is full: the message is not sent. */
   send(m: Message): boolean {
+    const isAppend = m.type === MESSAGE_TYPE.app;
+    const hasEntries = isAppend && m.entries.length > 0;
+    if (isAppend && this.#isSendingEntries) {
+      if (hasEntries) this.#onLoss();
+      return true;
+    }
     const isFull =
       this.#waiting.length >= PIPELINE_MESSAGES_MAX || this.#waitingBytes >= PIPELINE_BYTES_MAX;
     if (isFull || this.#stop.signal.aborted) return false;
     const w = new Writer(256);
     writeRaftMessage(w, m);
-    this.#waiting.push({ body: w.copy(), from: m.from });
+    this.#waiting.push({ body: w.copy(), from: m.from, hasEntries });
+    this.#isSendingEntries ||= hasEntries;
     this.#waitingBytes += w.length;
     if (this.#requests < REQUESTS_MAX) void this.#work();
     return true;
@@ -73,6 +89,7 @@ export class Pipeline {
     const { id } = this.#remote;
     const { metrics } = this.#local;
     const failure = await this.#post(message);
+    if (message.hasEntries) this.#isSendingEntries = false;
     if (this.#stop.signal.aborted) return;
     if (failure === undefined) {
       metrics.sentBytes.add(id, message.body.length);

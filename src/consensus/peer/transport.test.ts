@@ -96,6 +96,7 @@ test("messages reach a peer before there are streams, and over streams after", a
       messageOf({ type: MESSAGE_TYPE.heartbeat, from: a.id, to: b.id, term: 3, commit: i }),
     ]);
     await b.inbox.has(2 * i);
+    if (i === 1) await until(() => readersOf(b) === 2);
   }
   const apps = b.inbox.received.filter(({ type }) => type === MESSAGE_TYPE.app);
   assert.deepEqual(
@@ -197,6 +198,23 @@ for (const path of ["/raft", "/raft/snapshot"]) {
     assert.deepEqual([...a.transport.metrics.activePeers], []);
   });
 }
+
+test("without a stream, no append is posted while one with entries is on its way", async () => {
+  const [a, b] = [await start(0xan), await start(0xbn)];
+  const held = hold(b, /^\/raft$/);
+  a.transport.setPeer(b.id, [b.url]);
+  const beat = messageOf({ type: MESSAGE_TYPE.heartbeat, from: a.id, to: b.id });
+  a.transport.send([app(a, b, 1), { ...app(a, b, 2), entries: [] }]);
+  assert.deepEqual(a.inbox.unreachable, []);
+  a.transport.send([app(a, b, 2), app(a, b, 3), beat]);
+  assert.deepEqual(a.inbox.unreachable, [b.id, b.id]);
+  await until(() => held.length === 2);
+  for (const response of held) response.destroy();
+  await a.inbox.until(() => a.inbox.unreachable.length === 4);
+  a.transport.send([app(a, b, 1)]);
+  await until(() => held.length === 3);
+  assert.equal(a.inbox.unreachable.length, 4);
+});
 
 test("a connected peer stays active when an older request for its other stream fails", async () => {
   const [a, b] = [await start(0xan), await start(0xbn)];
