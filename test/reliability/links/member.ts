@@ -1,6 +1,7 @@
 /** A member behind the link catches up with a leader that goes on writing. */
 import { writeFileSync } from "node:fs";
 import { Cluster, type NewMember } from "../../lib/cluster/cluster.ts";
+import { say } from "../../lib/cluster/command.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
 import type { ClusterNode, NodeOptions, Program } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
@@ -22,6 +23,8 @@ export interface MemberTrial extends Trial {
 
 /** With the default flags, a leader of quord or etcd has cut its log after so many entries. */
 const CUTTING_PUTS = 10_100;
+/** How much of each member's log is shown when a trial fails. */
+const LOG_CHARS = 30_000;
 
 export async function catchUp(trial: MemberTrial): Promise<Result> {
   const sites = new Sites();
@@ -55,6 +58,7 @@ async function runTrial(trial: MemberTrial, sites: Sites, cluster: Cluster): Pro
   const problems = [...result.problems];
   if ((await statusOf(leader)).raftTerm !== before.raftTerm) problems.push("there was an election");
   if (problems.length === 0) problems.push(...(await examine(trial, cluster, member)));
+  if (problems.length > 0 && trial.near === "quord") say(cluster.logs(LOG_CHARS));
   return { ...result, problems };
 }
 
@@ -62,10 +66,14 @@ async function runTrial(trial: MemberTrial, sites: Sites, cluster: Cluster): Pro
 async function examine(trial: MemberTrial, cluster: Cluster, node: ClusterNode): Promise<string[]> {
   const snapshots = await metric(node.endpoint, "etcd_network_snapshot_receive_success");
   if (snapshots !== (trial.by === "log" ? 0 : 1)) return [`it got ${snapshots} snapshots`];
-  // A learner of etcd refuses to hash its store.
-  if (trial.role === "voter" || trial.far !== "etcd") await equalHashes(cluster);
+  // A learner refuses to hash its store.
+  if (trial.role === "learner" || isEtcdsReplica(trial)) await cluster.promote(node);
+  await equalHashes(cluster);
   return [];
 }
+
+const isEtcdsReplica = ({ role, far }: MemberTrial): boolean =>
+  role === "replica" && far === "etcd";
 
 function learnerAt({ far }: Sites): NewMember {
   return { name: "m3", isLearner: true, namespace: far };
