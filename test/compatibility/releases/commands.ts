@@ -16,6 +16,7 @@ const FILES = {
   "shop.toml": 'hosts = ["a", "b"]\n[db]\nport = 5432\n',
   "shop.ini": "; shop\n[db]\nport = 5432\n",
   "profiles.yaml": "port: 1\n---\nspring.config.activate.on-profile: prod\nport: 2\n",
+  "profiles.properties": "%prod,staging.port=6543\n",
   "consul.json": '[{"key": "shop/port", "flags": 0, "value": "ODA="}]',
   "access.yaml": "roles: {shop: {readWrite: [shop/], read: [{key: motd}]}}\n",
   "policy.yaml":
@@ -150,6 +151,15 @@ const LINES: ByRelease<string> = {
   ],
   "45c30fc5": [
     "quordctl put expiring 1 --ttl 600 > /dev/null && quordctl get expiring --prefix --keys-only -w json | grep -c lease",
+  ],
+  e2c763be: [
+    "echo '{prefix: files/, parse: true, schema: {required: [db]}}' | quordctl policy set files -",
+    "quordctl policy get files",
+    ...["yaml", "json", "toml"].map((format) => `quordctl put files/a.${format} < shop.${format}`),
+    statusOf("quordctl put files/b.json '{'"),
+    statusOf("quordctl put files/b.yaml 'port: 1'"),
+    "quordctl put files/b.txt '{'",
+    "quordctl import profiles.properties --prefix profiles/ > /dev/null && QUARKUS_PROFILE=staging quordctl run --env profiles/ --for quarkus -- env | grep 6543 | sort",
   ],
 };
 

@@ -7,6 +7,7 @@ import type { Part } from "./part.ts";
 import { GRPC } from "./requests/grpc.ts";
 import { V1, V3 } from "./requests/http.ts";
 import { ROLLING } from "./rolling/part.ts";
+import { ROLLOUTS } from "./rollouts.ts";
 import { AGES, LEASE_HOLDERS } from "./stored/of-accounts.ts";
 import { BACKUP, BACKUP_OWNERS, RETENTION } from "./stored/of-backups.ts";
 import {
@@ -33,6 +34,7 @@ import {
   INTERRUPTED_RESTORE,
   TAKEOVER,
 } from "./stored/of-recovery.ts";
+import { REPORTS } from "./stored/of-rollouts.ts";
 import { TEMPLATES } from "./templates/part.ts";
 
 export const PARTS: readonly Part[] = [
@@ -43,6 +45,7 @@ export const PARTS: readonly Part[] = [
   V3,
   V1,
   AGENT_FILES,
+  ROLLOUTS,
   TEMPLATES,
   ...CLIENT_PARTS,
   CAPACITY,
@@ -70,6 +73,7 @@ export const PARTS: readonly Part[] = [
   AGENT_STATE,
   AGENT_CLUSTERS,
   LAST_LISTS,
+  REPORTS,
   // A cluster is upgraded and downgraded while it serves.
   ROLLING,
 ];

@@ -16,6 +16,7 @@ export const VERSIONS = [
   { commit: "677c4165", version: undefined },
   { commit: "45c30fc5", version: "1.2.0" },
   { commit: "d4e0d00e", version: "1.2.1" },
+  { commit: "e2c763be", version: "1.3.0" },
 ] as const;
 
 export type Release = (typeof VERSIONS)[number]["commit"];

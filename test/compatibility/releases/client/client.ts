@@ -18,6 +18,7 @@ const PROGRAMS: ByRelease<string> = {
   "41e0e260": ["history.mjs", "directory.mjs", "test-faults.mjs", "files.mjs"],
   "645cba7c": ["policies.mjs", "own-address.mjs"],
   "7d46c9a0": ["previews.mjs"],
+  e2c763be: ["parse.mjs"],
 };
 
 /** The permissions that docs/guides/client.md names. */

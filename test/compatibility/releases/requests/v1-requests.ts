@@ -71,4 +71,10 @@ export const V1_REQUESTS: ByRelease<Ask> = {
     get("usage?prefix=shop/"),
   ],
   "677c4165": [get("keys/shop/.properties")],
+  e2c763be: [
+    put("keys/quord-policies/files", '{"version":1,"prefix":"files/","parse":true}'),
+    put("keys/files/a.yaml", "port: 80"),
+    put("keys/files/a.yaml", "port: [80"),
+    get("keys/files/a.yaml"),
+  ],
 };

@@ -28,6 +28,10 @@ const WRITES: ByRelease<string> = {
     "echo '{prefix: team/, maxKeys: 1, schema: {additionalProperties: {type: integer}}, audit: writes}' | ctl policy set team -",
     "ctl put team/a 1",
   ],
+  e2c763be: [
+    "echo '{prefix: files/, parse: true, schema: {required: [port]}}' | ctl policy set files -",
+    "ctl put files/a.yaml 'port: 80 # web'",
+  ],
 };
 
 const READS: ByRelease<string> = {
@@ -54,6 +58,12 @@ const READS: ByRelease<string> = {
     "ctl put team/a word || echo refused",
     "ctl put team/b 2 || echo refused",
     "ctl usage -w json",
+  ],
+  e2c763be: [
+    "ctl policy get files",
+    "ctl put files/a.yaml 'port: [80' || echo refused",
+    "ctl put files/a.yaml 'host: web' || echo refused",
+    "ctl put files/a.yaml 'port: 81' --prev-kv",
   ],
 };
 
