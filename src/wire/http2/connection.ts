@@ -12,6 +12,7 @@ import {
   CONNECTION_WINDOW_BYTES,
   HEADER_LIST_BYTES,
   OUTPUT_BYTES_MAX,
+  STREAM_REFILL_BYTES,
   STREAM_WINDOW_BYTES,
 } from "./limits.ts";
 import { OutputBuffer } from "./output.ts";
@@ -62,7 +63,10 @@ export class Connection<Owner> {
     this.#control = new ControlFrames(this.#out);
     this.#shutdown = new GracefulShutdown(this.#control);
     this.#streams = new StreamTable(role);
-    this.streamWindows = new StreamWindows(this.#streams, this.#control, () => this.#flushSoon());
+    this.streamWindows = new StreamWindows(this.#streams, this.#control, {
+      refillBytes: STREAM_REFILL_BYTES[role],
+      flushSoon: () => this.#flushSoon(),
+    });
     this.nowMs = nowMs;
     this.#keepalive = new Keepalive(options.keepalive, nowMs);
     this.#pings = pingPolicy && new PingLimiter(pingPolicy);

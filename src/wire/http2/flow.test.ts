@@ -256,6 +256,21 @@ test("windows are given back in large portions", () => {
   assert.equal(grants.filter((id) => id === 0).length, 4);
 });
 
+test("a client keeps most of a stream's window open, so that a long link stays busy", () => {
+  const chunk = new Uint8Array(16_384);
+  const client = Subject.client();
+  const { windows } = client.connection.open([], true);
+  client.feed(headers(1, [[":status", "200"]]));
+  for (let i = 0; i < (2 * STREAM_WINDOW_BYTES) / chunk.length; i++) {
+    client.feed(data(1, chunk));
+    assert.ok(windows.receiveBytes > 0.85 * STREAM_WINDOW_BYTES);
+  }
+  assert.equal(
+    client.frames().filter(({ type, id }) => type === FrameType.windowUpdate && id === 1).length,
+    16,
+  );
+});
+
 test("a paused stream gets no more window until it is resumed", () => {
   const chunk = new Uint8Array(16_384);
   const server = Subject.server();

@@ -35,15 +35,15 @@ export class FlowWindows {
    */
   consumed(bytes: number, size: number): number {
     this.owedBytes += bytes;
-    return this.repay(size);
+    return this.repay(size >>> 1);
   }
 
   /**
-   * Grants the peer the owed bytes if they are at least half of the window `size`, and then also
-   * `advanceBytes`. Returns how many bytes to announce in a WINDOW_UPDATE, or 0.
+   * Grants the peer the owed bytes if they are at least `bytesMin`, and then also `advanceBytes`.
+   * Returns how many bytes to announce in a WINDOW_UPDATE, or 0.
    */
-  repay(size: number, advanceBytes = 0): number {
-    if (this.owedBytes < size >>> 1) return 0;
+  repay(bytesMin: number, advanceBytes = 0): number {
+    if (this.owedBytes < bytesMin) return 0;
     const grant = this.owedBytes + advanceBytes;
     this.owedBytes -= grant;
     this.receiveBytes += grant;

@@ -5,6 +5,14 @@
 
 /** Bytes that a peer may send on a stream before it has to wait. Most requests are shorter. */
 export const STREAM_WINDOW_BYTES = 1024 * 1024;
+/**
+ * A stream's window is refilled after so many bytes. The peer can send the rest of the window in each
+ * round trip, so a client refills early: a backup or a snapshot may come over a long link.
+ */
+export const STREAM_REFILL_BYTES = {
+  server: STREAM_WINDOW_BYTES / 2,
+  client: STREAM_WINDOW_BYTES / 8,
+} as const;
 /** The initial window while a request waits for memory. Renewals and most reads fit into it. */
 export const SMALL_STREAM_WINDOW_BYTES = 2048;
 /**

@@ -13,6 +13,12 @@ const UNUSED_GRANTS_MAX = 256;
 /** The payload of the ping of `confirmGrants`. */
 const GRANTS_PING = textToBytes("granted?");
 
+export interface StreamWindowsOptions {
+  /** A full window is refilled when so many of its bytes are used. */
+  readonly refillBytes: number;
+  readonly flushSoon: () => void;
+}
+
 /**
  * Decides how much the peer may send on each stream.
  *
@@ -25,6 +31,7 @@ const GRANTS_PING = textToBytes("granted?");
 export class StreamWindows<Owner> {
   readonly #streams: StreamTable<Owner>;
   readonly #control: ControlFrames;
+  readonly #refillBytes: number;
   readonly #flushSoon: () => void;
   readonly #held = new Set<Stream<Owner>>();
   /** Streams that have used up their window and wait for a grant, oldest first. */
@@ -34,7 +41,12 @@ export class StreamWindows<Owner> {
   readonly #unconfirmed: (() => void)[] = [];
   #initialBytes = STREAM_WINDOW_BYTES;
 
-  constructor(streams: StreamTable<Owner>, control: ControlFrames, flushSoon: () => void) {
+  constructor(
+    streams: StreamTable<Owner>,
+    control: ControlFrames,
+    { refillBytes, flushSoon }: StreamWindowsOptions,
+  ) {
+    this.#refillBytes = refillBytes;
     this.#streams = streams;
     this.#control = control;
     this.#flushSoon = flushSoon;
@@ -104,11 +116,11 @@ export class StreamWindows<Owner> {
     return !(stream.closed || stream.remoteEnded || stream.paused || this.#held.has(stream));
   }
 
-  /** Restores the full window of a stream that may send, if under half of the initial one is left. */
+  /** Restores the full window of a stream that may send, unless little of it is used. */
   #refill(stream: Stream<Owner>): void {
     if (!this.#maySend(stream)) return;
     const bytes = stream.windows.repay(
-      this.#initialBytes,
+      Math.min(this.#refillBytes, this.#initialBytes >>> 1),
       STREAM_WINDOW_BYTES - this.#initialBytes,
     );
     if (bytes === 0) return;
