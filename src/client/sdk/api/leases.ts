@@ -13,7 +13,8 @@ export interface Lease extends AsyncDisposable {
   readonly ttl: number;
   /**
    * False once the lease may have expired. It reads the clock, so it is correct even just after the
-   * process was suspended.
+   * process was paused. That clock may stand still while the whole machine is suspended, so give
+   * other systems a fencing token.
    */
   readonly isAlive: boolean;
   /** Aborts with `LeaseLostError`, or with `ClosedError` if this program has ended the lease. */
