@@ -5,6 +5,8 @@ import { KV } from "../../lib/api.ts";
 import type { Client } from "../../lib/grpc.ts";
 
 const KEYS = 50;
+/** What the entry of a put has beside its value: the key, ids, a time and lengths. */
+const FIELDS_BYTES = 60;
 /** Puts that `putAll` has under way at a time. */
 const FILLERS = 32;
 const CALL_MS = 30_000;
@@ -17,7 +19,7 @@ export interface Rates {
 }
 
 export class Clients {
-  /** The bytes of all values that were put. */
+  /** The bytes of the entries of all puts. */
   writtenBytes = 0;
   /** The errors of the calls that `start` has made. */
   readonly failures: string[] = [];
@@ -58,7 +60,7 @@ export class Clients {
   async #put(valueBytes: number): Promise<void> {
     const key = Buffer.from(`object-${this.#puts++ % KEYS}`);
     await this.#client.call(KV.method.put, { key, value: randomBytes(valueBytes) }, deadline());
-    this.writtenBytes += valueBytes;
+    this.writtenBytes += valueBytes + FIELDS_BYTES;
   }
 
   async #repeat(perSecond: number, call: () => Promise<unknown>): Promise<void> {
