@@ -158,6 +158,10 @@ export class Http1Exchange extends Http1Head implements Exchange {
   onGone = (): void => {};
   onDrain = (): void => {};
   onHalfClosed = (): void => {};
+  /** Called once, when the socket has sent the whole response or is closed. */
+  onOver = (): void => {};
+  /** Closes the connection at once, and drops what it has not sent. */
+  disconnect = (): void => {};
 
   readonly tls: TlsClient | undefined;
   readonly whenCapacity: Exchange["whenCapacity"];

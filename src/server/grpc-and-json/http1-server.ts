@@ -107,6 +107,8 @@ class SocketConnection implements Worker {
   /** The socket belongs to a WebSocket now. */
   #isGivenAway = false;
   #webSocket: WebSocketExchange | undefined;
+  /** The last request, until it is over. */
+  #exchange: Http1Exchange | undefined;
   #isEnded = false;
   #isFlushing = false;
   /**
@@ -206,6 +208,7 @@ class SocketConnection implements Worker {
   readonly #onClose = (): void => {
     this.#work.length = 0;
     this.#http.abort();
+    this.#endExchange();
   };
 
   readonly #whenCapacity = (work: () => void): void => {
@@ -228,8 +231,15 @@ class SocketConnection implements Worker {
     const socket = this.#socket;
     writeOutput(socket, this.#http);
     if (this.#http.hasOutput || socket.writableNeedDrain) return;
+    if (this.#exchange?.request.isOpen === false) this.#endExchange();
     this.#http.left();
     if (this.#http.isOver) this.#end();
+  }
+
+  #endExchange(): void {
+    const exchange = this.#exchange;
+    this.#exchange = undefined;
+    exchange?.onOver();
   }
 
   #end(): void {
@@ -259,6 +269,8 @@ class SocketConnection implements Worker {
       tls: tlsClientOf(this.#socket),
       whenCapacity: this.#whenCapacity,
     });
+    exchange.disconnect = () => this.destroy();
+    this.#exchange = exchange;
     const handshake = web.upgrade(exchange);
     if (handshake === undefined) return web.serve(exchange);
     const first = request.takeOver();

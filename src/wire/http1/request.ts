@@ -52,6 +52,11 @@ export class Http1Request {
     return this.#connection.bufferedBytes;
   }
 
+  /** False once the whole answer is written, or the connection is lost. */
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
   /** Asks for the body if the client waits for that (`Expect: 100-continue`). */
   read(): void {
     if (this.head.expects === "continue") this.#connection.write(CONTINUE);
