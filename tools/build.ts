@@ -153,6 +153,10 @@ await bundleWith({
   outfile: "dist/schema-thread.cjs",
 });
 await bundleWith({ entryPoints: ["src/apps/console/index.ts"], outfile: "dist/console.cjs" });
+await bundleWith({
+  entryPoints: ["src/apps/console/jobs/console-thread.ts"],
+  outfile: "dist/console-thread.cjs",
+});
 await bundleWith({ entryPoints: ["re2js"], outfile: "dist/re2js.cjs", sourcemap: false });
 for (const [library, file] of Object.entries(LICENSES)) {
   copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${library}.LICENSE`);

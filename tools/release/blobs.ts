@@ -26,6 +26,7 @@ interface Config {
 /** `quord dev` and `quordctl console` read these on use, by their paths in `dist/`. */
 const consoleFiles = (): string[] => [
   "console.cjs",
+  "console-thread.cjs",
   ...globSync("console/**/*.*", { cwd: join(import.meta.dirname, "../../dist") }),
 ];
 

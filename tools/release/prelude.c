@@ -139,6 +139,11 @@ static void set_malloc(int option, int value) {
   if (set != NULL) set(option, value);
 }
 
+static void return_free_memory(void) {
+  set_malloc(M_ARENA_MAX, 1);
+  set_malloc(M_TRIM_THRESHOLD, 128 * KIB);
+}
+
 /* Node copies the tools' snapshot into the heap, which is faster in huge pages. */
 static void use_huge_pages(void) {
   const int bytes = 10 * MIB;
@@ -275,13 +280,14 @@ void prelude(int argc, char **argv, char **envp) {
   note_ignored_signals();
   set_node_options();
   if (IS_SERVER) {
-    set_malloc(M_ARENA_MAX, 1);
-    set_malloc(M_TRIM_THRESHOLD, 128 * KIB);
+    return_free_memory();
     connect_to_systemd();
   } else {
     note_inheritance();
     if (is_beside_member(argv)) prefer_for_oom_kill();
-    use_huge_pages();
+    /* What one large request has freed must not count against the console's next one. */
+    if (has_argument(argv, "console")) return_free_memory();
+    else use_huge_pages();
     /* The console is a server, and needs a new seed for V8's hash tables. */
     if (has_argument(argv, "console")) replace_flag("--no-rehash-snapshot", "--rehash-snapshot");
     /*

@@ -46,6 +46,7 @@ const WITH_PROGRAMS: readonly string[] = [
   "test/clients/certs.test.ts",
   "test/clients/command-names.test.ts",
   "test/clients/console/coordination.test.ts",
+  "test/clients/console/load.test.ts",
   "test/clients/console/sign-ins.test.ts",
   "test/clients/discovery/agent/agent.test.ts",
   "test/clients/discovery/templates/groups.test.ts",

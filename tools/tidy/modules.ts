@@ -160,7 +160,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     "grpc-proxy": { kind: "edge", imports: "*", folders: ". start" },
     backup: { kind: "edge", imports: "*", folders: "steps ." },
     agent: { kind: "edge", imports: "*" },
-    console: { kind: "edge", imports: "*", folders: "access api ." },
+    console: { kind: "edge", imports: "*", folders: "access load api jobs ." },
     "console-loader": { kind: "edge", imports: "base", types: "console" },
     "console-ui": {
       kind: "edge",

@@ -2,12 +2,13 @@
 import { MODULES } from "./modules.ts";
 import { at, type Source } from "./sources.ts";
 
-/** Where the commands, a thread and the console's page begin, and what the build adds to it. */
+/** Where the commands, the threads and the console's page begin, and what the build adds to it. */
 const ENTRIES = [
   "src/commands/quord/main.ts",
   "src/commands/quordctl/main.ts",
   "src/commands/quordutl/main.ts",
   "src/server/schemas/schema-thread.ts",
+  "src/apps/console/jobs/console-thread.ts",
   "src/apps/console-ui/main.tsx",
   "src/apps/console-ui/shell/buffer.ts",
 ];

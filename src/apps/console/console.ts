@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import { hostname } from "node:os";
+import type { Exchange, Http1Exchange } from "../../server/grpc-and-json/index.ts";
 import { listenHttp1 } from "../../server/serve/index.ts";
 import { type HostPort, joinHostPort } from "../../wire/sockets/index.ts";
 import type { Connection } from "./access/connection.ts";
@@ -67,8 +68,10 @@ export async function openConsole(options: ConsoleOptions): Promise<RunningConso
     onBug: onError,
   });
   const address = { kind: "tcp", secure: tls !== undefined, ...listen } as const;
+  // This listener speaks only HTTP/1.1.
+  const serve = (exchange: Exchange): void => site.serve(exchange as Http1Exchange);
   const listener = await listenHttp1(address, {
-    web: { serve: (exchange) => site.serve(exchange), upgrade: () => undefined, serveSocket() {} },
+    web: { serve, upgrade: () => undefined, serveSocket() {} },
     secure: tls?.secure,
     connectionsMax: CONNECTIONS_MAX,
     onError,

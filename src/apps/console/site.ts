@@ -1,5 +1,5 @@
-import { asStatusError, StatusError } from "../../client/core/index.ts";
-import type { Exchange } from "../../server/grpc-and-json/index.ts";
+import { asStatusError, type Client, StatusError } from "../../client/core/index.ts";
+import type { Http1Exchange } from "../../server/grpc-and-json/index.ts";
 import {
   CERTIFICATE_HINT,
   type HttpApi,
@@ -7,15 +7,20 @@ import {
   Problem,
   problemOf,
 } from "../../server/http-api/index.ts";
+import { collectGarbage } from "../../server/process/index.ts";
 import { About } from "./about.ts";
 import type { Authenticator } from "./access/authenticator.ts";
 import type { Connection } from "./access/connection.ts";
 import type { Principal } from "./access/principal.ts";
 import { getWaits } from "./api/cluster.ts";
-import { jsonObjectOf, serveRoute } from "./api/serve.ts";
+import type { Route } from "./api/request.ts";
+import { checkRights, findRoute, jsonObjectOf, serveRoute } from "./api/serve.ts";
 import type { NoSession, SessionInfo, SignedIn } from "./api/session-types.ts";
 import { forwardedPeer, pathWithin } from "./external-url.ts";
 import { admit, isApiPath, type Site } from "./guard.ts";
+import { JobRunner } from "./jobs/runner.ts";
+import { type Lane, newLanes, USUAL_BODY_BYTES_MAX } from "./load/lanes.ts";
+import { pagingClient } from "./load/paging-client.ts";
 import { Page, type ReadPageFile } from "./page.ts";
 import { ConsoleRequest } from "./console-request.ts";
 
@@ -26,6 +31,7 @@ import { ConsoleRequest } from "./console-request.ts";
 const SIGN_IN_BYTES_MAX = 4096;
 const BODY_BYTES_MAX = 10 * 1024 * 1024;
 const SESSION_PATH = "/api/session";
+const ENDLESS_PATHS = new Set(["/v1/watch", "/api/cluster/snapshot"]);
 
 export interface SiteOptions extends Site {
   readonly connection: Connection;
@@ -44,7 +50,8 @@ export class ConsoleSite {
   readonly #basePath: string;
   readonly #page: Page;
   readonly #about = new About();
-  readonly #apis = new WeakMap<Principal, HttpApi>();
+  readonly #lanes = newLanes();
+  readonly #jobs = new JobRunner();
 
   constructor(options: SiteOptions) {
     this.#options = options;
@@ -52,35 +59,65 @@ export class ConsoleSite {
     this.#page = new Page(options.readPageFile, this.#basePath);
   }
 
-  serve(exchange: Exchange): void {
+  serve(exchange: Http1Exchange): void {
     // The external URL's base path is removed in the exchange itself, because the routes of `/v1/`
     // read their path from it.
     Object.assign(exchange, { rawPath: pathWithin(this.#basePath, exchange.rawPath) });
     const request = new ConsoleRequest(exchange);
     this.#answer(request).catch((error: unknown) => request.fail(this.#problemOf(error, request)));
-    request.dropUnwantedBody();
+    request.expectBody(0);
   }
 
   async #answer(request: ConsoleRequest): Promise<void> {
+    const { exchange, reply } = request;
+    admit(exchange, this.#options);
+    if (exchange.rawPath === SESSION_PATH) return await this.#serveSession(request);
+    if (isApiPath(exchange.rawPath)) return await this.#serveApi(request);
+    await request.body();
+    await request.enter(this.#lanes.page, this.#peerOf(request));
+    await this.#page.serve(exchange, reply);
+  }
+
+  /** In this order: the caller, a place, the body, and the work. */
+  async #serveApi(request: ConsoleRequest): Promise<void> {
     const { exchange, reply, isWrite } = request;
     const { authenticator, isReadOnly } = this.#options;
-    const { rawPath: path, method } = exchange;
-    admit(exchange, this.#options);
-    if (!isApiPath(path))
-      return await request.body(0).then(() => this.#page.serve(exchange, reply));
-    if (path === SESSION_PATH) return await this.#serveSession(request);
     const principal = this.#principalOf(request);
     if (isWrite && isReadOnly) {
-      throw new Problem(403, `the console runs with --read-only, and serves no ${method}`);
+      throw new Problem(403, `the console runs with --read-only, and serves no ${exchange.method}`);
     }
-    const bytes = await request.body(isWrite ? BODY_BYTES_MAX : 0);
+    request.expectBody(isWrite ? BODY_BYTES_MAX : 0);
+    const route = exchange.rawPath.startsWith("/v1/") ? undefined : findRoute(exchange);
+    const lane = laneOf(request, route);
+    if (lane === "large") await this.#checkBeforehand(request, principal, route);
+    await request.enter(this.#lanes[lane], principal.name ?? "");
+    // V8 would let the bodies and answers of several large requests pile up as garbage.
+    if (lane === "large") collectGarbage();
+    const bytes = await request.body();
     const failure = await authenticator.confirm(principal, request).catch(asStatusError);
     if (failure instanceof StatusError) return await this.#answerUnconfirmed(request, failure);
-    // The session may have ended during that wait.
+    // The session may have ended during these waits.
     this.#principalOf(request);
     if (reply.signal.aborted) return;
-    if (path.startsWith("/v1/")) this.#apiOf(principal).serve(exchange, bytes);
-    else await serveRoute(exchange, reply, { principal, bytes, isTeam: authenticator.isTeam });
+    // A watch or a snapshot may never end, so it keeps its place only until its stream opens.
+    const isEndless = ENDLESS_PATHS.has(exchange.rawPath);
+    const client = pagingClient(principal.client, () => isEndless && request.leave());
+    if (route === undefined) return this.#apiOf(principal, client).serve(exchange, bytes);
+    const caller = { principal, client, isTeam: authenticator.isTeam };
+    await serveRoute(route, exchange, reply, { ...caller, bytes, jobs: this.#jobs });
+  }
+
+  /** Large places are few, so a request that is sure to be refused does not get one. */
+  async #checkBeforehand(request: ConsoleRequest, principal: Principal, route: Route | undefined) {
+    const { authenticator } = this.#options;
+    const failure = await authenticator.confirm(principal, request).catch(asStatusError);
+    if (failure instanceof StatusError) throw problemOf(failure);
+    if (authenticator.isTeam && route !== undefined)
+      await checkRights(route, request.exchange, principal, request.reply.signal);
+  }
+
+  #peerOf({ exchange }: ConsoleRequest): string {
+    return this.#options.external === undefined ? exchange.peer : forwardedPeer(exchange);
   }
 
   /** During an outage, a session that was valid before may still see what the members wait for. */
@@ -95,9 +132,10 @@ export class ConsoleSite {
 
   async #serveSession(request: ConsoleRequest): Promise<void> {
     const { exchange, reply } = request;
-    const { authenticator, external } = this.#options;
-    const peer = external === undefined ? exchange.peer : forwardedPeer(exchange);
-    const bytes = await request.body(SIGN_IN_BYTES_MAX);
+    const { authenticator } = this.#options;
+    const peer = this.#peerOf(request);
+    request.expectBody(SIGN_IN_BYTES_MAX);
+    const bytes = await request.body();
     switch (exchange.method) {
       case "POST":
         request.token = await authenticator.signIn(jsonObjectOf(bytes), peer);
@@ -136,12 +174,9 @@ export class ConsoleSite {
     throw new Problem(401, `there is no session, or it has ended: ${advice}`);
   }
 
-  #apiOf(principal: Principal): HttpApi {
+  #apiOf(principal: Principal, client: Client): HttpApi {
     const reword = (problem: Problem): Problem => this.#reword(problem, principal);
-    const { onBug } = this.#options;
-    const api = this.#apis.get(principal) ?? httpApiOfAdmitted(principal.client, { onBug, reword });
-    this.#apis.set(principal, api);
-    return api;
+    return httpApiOfAdmitted(client, { onBug: this.#options.onBug, reword });
   }
 
   #problemOf(error: unknown, { principal, isWrite }: ConsoleRequest): Problem {
@@ -164,6 +199,10 @@ export class ConsoleSite {
     if (!message.includes(CERTIFICATE_HINT)) return refusal;
     return new Problem(status, message.replace(CERTIFICATE_HINT, ""), fields);
   }
+}
+
+function laneOf({ isWrite, bodyBytes }: ConsoleRequest, route: Route | undefined): Lane {
+  return isWrite && bodyBytes > USUAL_BODY_BYTES_MAX ? "large" : (route?.lane ?? "usual");
 }
 
 class SignInProblem extends Problem {

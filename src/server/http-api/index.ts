@@ -6,7 +6,7 @@
  * or to a cluster.
  */
 export { CERTIFICATE_HINT, Problem, problemOf, shown } from "./calls/problem.ts";
-export { keyJson, pairJson } from "./handlers/json.ts";
+export { jsonText, keyJson, pairJson } from "./handlers/json.ts";
 export { Query, rangeOf } from "./handlers/query.ts";
 export { Reply } from "./handlers/reply.ts";
 export type { HttpApi } from "./http-api.ts";

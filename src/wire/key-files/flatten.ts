@@ -16,6 +16,8 @@ export const TOO_DEEP = `maps and lists nest more than ${DEPTH_MAX} deep`;
  */
 const GROWTH_MAX = 64;
 const CHARACTERS_OF_ANY_FILE = 2 ** 22;
+/** A limit on the output of any file, which a thread with little memory sets for itself. */
+export const FLATTENING = { charactersMax: Infinity };
 
 /** A number, `true`, `false` or `null` (RFC 8259, §3 and §6). */
 export const JSON_LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
@@ -105,11 +107,15 @@ function plainReader(source: Source, warn?: Warn): ReadPlain {
 
 /** Functions that make texts of a file's tree, and fail when these grow too long in sum. */
 function writersFor(source: Source, typed: ReadPlain) {
-  let charactersLeft = CHARACTERS_OF_ANY_FILE + GROWTH_MAX * source.text.length;
+  const grownMax = CHARACTERS_OF_ANY_FILE + GROWTH_MAX * source.text.length;
+  const { charactersMax } = FLATTENING;
+  let characters = 0;
 
   const counted = (text: string, at: number): string => {
-    charactersLeft -= text.length;
-    if (charactersLeft >= 0) return text;
+    characters += text.length;
+    if (characters > charactersMax)
+      source.fail(at, `the keys and values have over ${charactersMax} characters`);
+    if (characters <= grownMax) return text;
     return source.fail(at, `the keys and values are over ${GROWTH_MAX} times as long as the file`);
   };
 

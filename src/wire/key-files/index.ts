@@ -11,7 +11,7 @@
 export { quoteForDotenv, readDotenv } from "./dotenv.ts";
 export { DUMP_COMMANDS, type Dump, likenessToDump, readDump } from "./dumps.ts";
 export { type Entry, KeyFileError, sortedEntries, unlessInvalid } from "./entry.ts";
-export { flatten, flattener, type Member, type Tree } from "./flatten.ts";
+export { FLATTENING, flatten, flattener, type Member, type Tree } from "./flatten.ts";
 export {
   CONTINUATION_CHOICES,
   IMPORT_FORMAT_NAMES,

@@ -3,9 +3,15 @@
  * in steps of bounded work. etcd counts all keys of a range at each call, whatever the limit. So a
  * step lists its keys with one call, and then reads them in short ranges.
  */
-import { bytesToKey, EMPTY_BYTES, keyAfter, keyToBytes } from "../../../common/base/index.ts";
+import {
+  bytesToKey,
+  compareBytes,
+  EMPTY_BYTES,
+  keyAfter,
+  keyToBytes,
+} from "../../../common/base/index.ts";
 import type { api, Init } from "../../../wire/proto/index.ts";
-import { kv, prefixRange } from "../../../client/core/index.ts";
+import { kv, lastKeyOf, prefixRange } from "../../../client/core/index.ts";
 import { keyJson, Problem } from "../../../server/http-api/index.ts";
 import type { SpaceStep } from "./cluster-types.ts";
 import type { ApiRequest } from "./request.ts";
@@ -63,13 +69,17 @@ async function measure(read: Read, keys: readonly Uint8Array[], prefixLength: nu
     // The limit is doubled, to allow for keys that were created since the listing.
     const range = { key: some[0]!, rangeEnd: keyAfter(some.at(-1)!), limit: 2 * count };
     let callBytes = 0;
-    for (const { key, value } of (await read(range)).kvs) {
+    const { kvs, more } = await read(range);
+    for (const { key, value } of kvs) {
       const folder = folderOf(bytesToKey(key), prefixLength);
       const size = sizes.get(folder) ?? { keys: 0, bytes: 0 };
       sizes.set(folder, { keys: size.keys + 1, bytes: size.bytes + key.length + value.length });
       callBytes += key.length + value.length;
     }
-    done += some.length;
+    // Large values can cut the answer short. At least one key counts, so that the step ends.
+    const last = more ? lastKeyOf(kvs) : some.at(-1)!;
+    count = Math.max(1, some.filter((key) => compareBytes(key, last) <= 0).length);
+    done += count;
     stepBytes += callBytes;
     count = Math.min(Math.ceil((count * CALL.bytes) / callBytes), count * GROWTH, CALL.keysMax);
   }

@@ -12,7 +12,8 @@ import {
   type Warn,
 } from "../../../wire/key-files/index.ts";
 import { readSettingsFile } from "../../../wire/settings-files/index.ts";
-import type { ApiRequest } from "./request.ts";
+import { readEntryList } from "./entry-list.ts";
+import type { JobRequest } from "./request.ts";
 
 export const FILE_PARAMETERS = [
   "name",
@@ -28,10 +29,11 @@ export const FILE_PARAMETERS = [
 
 /** The entries to store below `folder`, in byte order. Throws `Problem` or `KeyFileError`. */
 export function entriesIn(
-  { query, bytes }: ApiRequest,
+  { query, bytes }: JobRequest,
   folder: Uint8Array,
   warn: Warn,
 ): readonly Entry[] {
+  if (query.is("format", "entries")) return readEntryList(bytes);
   const options = optionsIn(query);
   // Read as settings, a dump would become keys named `header/…` and `kvs`.
   if ((options.format === "json" || options.format === "yaml") && likenessToDump(bytes)?.isCertain)
@@ -40,13 +42,13 @@ export function entriesIn(
   return dump ? entriesBelow(folder, dump) : entries;
 }
 
-function optionsIn(query: Query): ImportOptions {
+export function optionsIn(query: Query): ImportOptions {
   const text = (name: string): string => bytesToAnyText(query.bytes(name) ?? EMPTY_BYTES);
   const isSet = (name: string): boolean => query.choice(name, ["false", "true"]) === "true";
-  const format = query.choice("format", ["auto", ...IMPORT_FORMATS]);
+  const format = query.choice("format", ["auto", ...IMPORT_FORMATS, "entries"]);
   return {
     name: text("name"),
-    format: format === "auto" ? undefined : format,
+    format: format === "auto" || format === "entries" ? undefined : format,
     encoding: text("encoding"),
     document: query.number("document") ?? 0,
     profiles: text("profile").match(/[^\s,]+/g) ?? [],

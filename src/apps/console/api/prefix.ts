@@ -1,7 +1,7 @@
 /**
  * Operations on all keys of a prefix: delete, rename, export, import, and finding the leases in a
  * rollback. A write passes the revision of its preview as `seen`, and is refused if it would now do
- * more than the preview has shown.
+ * more than the preview has shown. The handlers that take a `JobRequest` run in a thread.
  */
 import {
   anyTextToBytes,
@@ -56,7 +56,7 @@ import {
 import { api, type Init } from "../../../wire/proto/index.ts";
 import { entriesIn } from "./import-file.ts";
 import { previewOf, senderOf } from "./preview.ts";
-import type { ApiRequest } from "./request.ts";
+import type { ApiRequest, JobRequest } from "./request.ts";
 import type {
   ExportAnswer,
   ImportChange,
@@ -68,9 +68,7 @@ import type {
 } from "./value-types.ts";
 
 const SAMPLE_KEYS = 8;
-/**
- * An export, an import and a comparison hold their keys in memory. Larger ranges need quordctl.
- */
+/** What an export, an import or a comparison may read. Larger ranges need quordctl. */
 const READ_MAX = { keys: 200_000, bytes: 32_000_000, keysPerCall: 250 };
 const PREVIEW_MAX = { changes: 200, bytes: 4_000_000 };
 const IMPORT_ATTEMPTS_MAX = 5;
@@ -105,7 +103,7 @@ export async function deletePrefix(
  * already has keys.
  */
 export async function renamePrefix(
-  request: ApiRequest,
+  request: JobRequest,
   send = senderOf(request),
 ): Promise<Written> {
   const { client, query, context } = request;
@@ -130,7 +128,7 @@ export async function renamePrefix(
   throw count === 0 ? conflict() : new Problem(412, `the folder ${shown(to)} has keys already`);
 }
 
-export async function exportPrefix(request: ApiRequest): Promise<ExportAnswer> {
+export async function exportPrefix(request: JobRequest): Promise<ExportAnswer> {
   const { query } = request;
   const folder = folderIn(query);
   const format = query.choice("format", ["json", "yaml", "env", "properties"]);
@@ -150,7 +148,7 @@ export async function exportPrefix(request: ApiRequest): Promise<ExportAnswer> {
   };
 }
 
-export async function previewImport(request: ApiRequest): Promise<ImportPreview> {
+export async function previewImport(request: JobRequest): Promise<ImportPreview> {
   const warnings: string[] = [];
   const query = importIn(request, (warning) => warnings.push(warning));
   const plan = await planAt(request, query);
@@ -183,7 +181,7 @@ export async function previewImport(request: ApiRequest): Promise<ImportPreview>
  * Commits the previewed import. Any put in the range since the preview makes the commit fail. The
  * import is then planned again, and retried if the new plan makes exactly the same changes.
  */
-export async function importFile(request: ApiRequest): Promise<Written> {
+export async function importFile(request: JobRequest): Promise<Written> {
   const query = importIn(request);
   const previewed = await planAt(request, query, seenIn(request.query));
   let written = await commit(request, previewed);
@@ -201,7 +199,7 @@ export async function importFile(request: ApiRequest): Promise<Written> {
  * Commits the plan of an import. Returns undefined, and writes nothing, if another client has
  * changed the range since the plan was made.
  */
-async function commit({ client, context }: ApiRequest, plan: Plan): Promise<Written | undefined> {
+async function commit({ client, context }: JobRequest, plan: Plan): Promise<Written | undefined> {
   let answer: api.TxnResponse | undefined;
   const send = async (txn: Init<api.TxnRequest>) =>
     (answer = await client.call(kv.txn, txn, context));
@@ -230,7 +228,7 @@ export async function findRollbackLeases(request: ApiRequest): Promise<RollbackL
 }
 
 /** Parses the file, and refuses an import that looks like an accident. */
-function importIn(request: ApiRequest, warn: Warn = () => {}): ImportQuery {
+function importIn(request: JobRequest, warn: Warn = () => {}): ImportQuery {
   const { query } = request;
   const folder = folderIn(query);
   const entries = orInvalid(() => entriesIn(request, folder, warn));
@@ -244,7 +242,7 @@ function importIn(request: ApiRequest, warn: Warn = () => {}): ImportQuery {
 }
 
 /** Plans an import at a revision, by default the latest. */
-function planAt(request: ApiRequest, query: ImportQuery, revision?: number): Promise<Plan> {
+function planAt(request: JobRequest, query: ImportQuery, revision?: number): Promise<Plan> {
   const { folder, entries, prunes } = query;
   const read = boundedReader(request, "import");
   return planImport(read, pairsBelow(folder, entries), prunes ? folder : undefined, revision);
@@ -292,7 +290,7 @@ const conflict = (): Problem =>
  * A reader that enforces `READ_MAX`. The API can limit a read only by its number of keys, so the
  * connection is told to refuse a response that exceeds the remaining bytes.
  */
-export function boundedReader({ client, context }: ApiRequest, command: string): Read {
+export function boundedReader({ client, context }: JobRequest, command: string): Read {
   const bound = `${READ_MAX.keys.toLocaleString("en")} keys or ${formatBytes(READ_MAX.bytes)}`;
   const refusal = new Problem(413, `the range has more than ${bound}: use quordctl ${command}`);
   let bytesLeft = READ_MAX.bytes;

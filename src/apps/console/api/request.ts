@@ -1,9 +1,10 @@
 import type { CallContext, Client } from "../../../client/core/index.ts";
 import type { Query } from "../../../server/http-api/index.ts";
 import type { Principal } from "../access/principal.ts";
+import type { Lane } from "../load/lanes.ts";
 
 export interface ApiRequest {
-  /** Calls any member, with exactly the rights of the person. */
+  /** Calls any member, with exactly the rights of the person. See `pagingClient`. */
   readonly client: Client;
   /** The signed-in person. `principal.survey` asks each member separately. */
   readonly principal: Principal;
@@ -22,8 +23,31 @@ export interface ApiRequest {
 /** Answers with JSON or a file. It may throw `Problem` and `StatusError`. */
 export type Handler = (request: ApiRequest) => Promise<object | Download>;
 
+/** The handlers of `jobs/console-thread.ts`. */
+export type JobName = "export" | "import" | "previewImport" | "rename" | "previewRename";
+
+/** A request on its way to that thread. */
+export interface Job {
+  readonly name: JobName;
+  readonly isWrite: boolean;
+  readonly rawQuery: string;
+  readonly parameters: readonly string[];
+  readonly bytes: Uint8Array;
+}
+
+/** A job was ended at a limit of memory or time, and has written nothing. */
+export class JobTooCostly extends Error {}
+
+/** What a handler gets in that thread. */
+export type JobRequest = Pick<ApiRequest, "client" | "query" | "bytes" | "context">;
+
 export interface Route {
-  readonly handler: Handler;
+  /** A handler runs on the event loop. One that holds a whole file or folder must be a job. */
+  readonly handler: Handler | JobName;
+  /** By default `usual`. A job needs `large`. */
+  readonly lane?: Lane;
+  /** Set if a caller who may read no key of the folder `prefix` is refused before the body. */
+  readonly readsFolder?: true;
   /** The query parameters that the route takes. A request with any other parameter is refused. */
   readonly parameters: readonly string[];
   /** Set if the body of a request is passed on as bytes, and is not parsed as JSON. */

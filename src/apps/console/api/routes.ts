@@ -14,15 +14,7 @@ import { saveEdits } from "./folder/edits.ts";
 import { getComparison, listFolder } from "./folder/rows.ts";
 import { readPoint } from "./point.ts";
 import { getPolicies, getUsage, postCheck, postTrial } from "./policies.ts";
-import {
-  countPrefix,
-  deletePrefix,
-  exportPrefix,
-  findRollbackLeases,
-  importFile,
-  previewImport,
-  renamePrefix,
-} from "./prefix.ts";
+import { countPrefix, deletePrefix, findRollbackLeases } from "./prefix.ts";
 import { previewOf } from "./preview.ts";
 import { renameKey } from "./rename.ts";
 import type { Route } from "./request.ts";
@@ -42,6 +34,7 @@ import { FILE_PARAMETERS } from "./import-file.ts";
 import { getValue } from "./value.ts";
 
 const IMPORT = ["prefix", "prune", ...FILE_PARAMETERS];
+const UPLOAD = { lane: "large", takesBytes: true, readsFolder: true } as const;
 
 /**
  * The routes that only the console needs, by method and path. `/v1/` has the rest, and `site.ts`
@@ -51,24 +44,32 @@ const IMPORT = ["prefix", "prune", ...FILE_PARAMETERS];
 export const ROUTES: Readonly<
   Record<`${"GET" | "POST" | "PUT" | "DELETE"} /api/${string}`, Route>
 > = {
-  "GET /api/cluster": { handler: getCluster, parameters: [] },
-  "GET /api/cluster/probe": { handler: probeCluster, parameters: [] },
-  "GET /api/cluster/activity": { handler: getActivity, parameters: ["depth"] },
+  "GET /api/cluster": { handler: getCluster, lane: "status", parameters: [] },
+  "GET /api/cluster/probe": { handler: probeCluster, lane: "status", parameters: [] },
+  "GET /api/cluster/activity": { handler: getActivity, lane: "status", parameters: ["depth"] },
   "GET /api/cluster/space": { handler: getSpace, parameters: ["prefix", "from", "limit"] },
   "POST /api/cluster/snapshot": { handler: postSnapshot, parameters: [] },
-  "GET /api/policies": { handler: getPolicies, parameters: [] },
+  "GET /api/policies": { handler: getPolicies, lane: "status", parameters: [] },
   "POST /api/policies/try": { handler: postTrial, parameters: ["name"] },
   "POST /api/policies/check": { handler: postCheck, parameters: ["key"], takesBytes: true },
   "GET /api/usage": { handler: getUsage, parameters: ["prefix"] },
   "GET /api/value": { handler: getValue, parameters: ["key", "rev"] },
   "GET /api/rollout": { handler: getRollout, parameters: ["name"] },
   "GET /api/folder": { handler: listFolder, parameters: ["prefix", "after", "rev"] },
-  "GET /api/compare": { handler: getComparison, parameters: ["from", "to", "offset"] },
+  "GET /api/compare": {
+    handler: getComparison,
+    lane: "large",
+    parameters: ["from", "to", "offset"],
+  },
   "POST /api/edits": { handler: saveEdits, parameters: [] },
   "POST /api/rename": { handler: renameKey, parameters: ["key", "to", "seen"] },
   "GET /api/prefix": { handler: countPrefix, parameters: ["prefix"] },
   "DELETE /api/prefix": { handler: deletePrefix, parameters: ["prefix", "seen", "guard"] },
-  "POST /api/prefix/rename": { handler: renamePrefix, parameters: ["prefix", "to", "seen"] },
+  "POST /api/prefix/rename": {
+    handler: "rename",
+    lane: "large",
+    parameters: ["prefix", "to", "seen"],
+  },
   "POST /api/preview/edits": { handler: previewOf(saveEdits), parameters: [] },
   "POST /api/preview/rename": { handler: previewOf(renameKey), parameters: ["key", "to", "seen"] },
   "POST /api/preview/prefix/delete": {
@@ -76,12 +77,13 @@ export const ROUTES: Readonly<
     parameters: ["prefix", "seen"],
   },
   "POST /api/preview/prefix/rename": {
-    handler: previewOf(renamePrefix),
+    handler: "previewRename",
+    lane: "large",
     parameters: ["prefix", "to", "seen"],
   },
-  "GET /api/export": { handler: exportPrefix, parameters: ["prefix", "format", "rev"] },
-  "POST /api/import/preview": { handler: previewImport, parameters: IMPORT, takesBytes: true },
-  "POST /api/import": { handler: importFile, parameters: [...IMPORT, "seen"], takesBytes: true },
+  "GET /api/export": { handler: "export", lane: "large", parameters: ["prefix", "format", "rev"] },
+  "POST /api/import/preview": { ...UPLOAD, handler: "previewImport", parameters: IMPORT },
+  "POST /api/import": { ...UPLOAD, handler: "import", parameters: [...IMPORT, "seen"] },
   "GET /api/rollback/leases": {
     handler: findRollbackLeases,
     parameters: ["key", "prefix", "to", "seen"],

@@ -7,15 +7,8 @@ import {
   holdsPassword,
   keyAfter,
 } from "../../../common/base/index.ts";
-import { asStatusError, kv, lastKeyOf, prefixRange } from "../../../client/core/index.ts";
-import {
-  keyJson,
-  pairJson,
-  Problem,
-  problemOf,
-  type Query,
-} from "../../../server/http-api/index.ts";
-import type { api, Init } from "../../../wire/proto/index.ts";
+import { kv, lastKeyOf, prefixRange } from "../../../client/core/index.ts";
+import { keyJson, pairJson, Problem, type Query } from "../../../server/http-api/index.ts";
 import type { ApiRequest } from "./request.ts";
 import type { Match, Matches } from "./search-types.ts";
 
@@ -32,8 +25,7 @@ const READ = { keysFirst: 32, keysMax: 4096, growth: 16, bytes: 1024 * 1024 };
 const EXCERPT = { before: 12, after: 60 };
 
 /** Keys below `prefix` whose name, or with `in=values` whose value, contains `q` in any ASCII case. */
-export async function searchKeys(request: ApiRequest): Promise<Matches> {
-  const { query } = request;
+export async function searchKeys({ client, query, context }: ApiRequest): Promise<Matches> {
   const prefix = query.bytes("prefix") ?? EMPTY_BYTES;
   const after = afterIn(query, prefix);
   const keysOnly = query.choice("in", ["names", "values"]) === "names";
@@ -45,7 +37,7 @@ export async function searchKeys(request: ApiRequest): Promise<Matches> {
   if (after !== undefined) read.key = keyAfter(after);
   const keys: Match[] = [];
   for (let reads = 1, bytes = 0; ; reads++) {
-    const { kvs, count } = await readBounded(request, read);
+    const { kvs, count } = await client.call(kv.range, read, context);
     const bytesBefore = bytes;
     let seen = 0;
     for (; seen < kvs.length && keys.length < limit; seen++) {
@@ -74,24 +66,6 @@ export function afterIn(query: Query, prefix: Uint8Array): Uint8Array | undefine
     throw new Problem(400, "after must begin with the prefix");
   }
   return after;
-}
-
-/**
- * Large values may follow small ones, and make a response too large. The connection refuses such a
- * response unread, and the read is repeated with fewer keys.
- */
-export async function readBounded(
-  request: ApiRequest,
-  read: Init<api.RangeRequest> & { readonly limit: number },
-): Promise<api.RangeResponse> {
-  const { client, context } = request;
-  if (read.limit === 1) return await client.call(kv.range, read, context);
-  try {
-    return await client.call(kv.range, read, { ...context, receiveBytesMax: BYTES_MAX });
-  } catch (error) {
-    if (problemOf(asStatusError(error)).status !== 413) throw error;
-    return await readBounded(request, { ...read, limit: Math.ceil(read.limit / READ.growth) });
-  }
 }
 
 /**

@@ -17,6 +17,8 @@ const FIRST_PERMISSIONS = 3;
 const READABLE_MAX = 50;
 const DENIED = ["permissionDenied", "userEmpty", "userNotFound"] as const;
 
+type Caller = Pick<ApiRequest, "client" | "context">;
+
 export async function showAuth({ client, context }: ApiRequest): Promise<Json.AuthJson> {
   // etcd reports the status only to root. It refuses others only while authentication is on, so a
   // refusal means "enabled".
@@ -92,7 +94,7 @@ export async function readableKeys(request: ApiRequest): Promise<Readable> {
   return { ranges };
 }
 
-async function rightsOf(request: ApiRequest, name: string): Promise<UserRights> {
+export async function rightsOf(request: Caller, name: string): Promise<UserRights> {
   const roles = await rolesOf(request, name);
   if (roles === undefined) throw new Problem(404, `there is no user ${shown(name)}`);
   const entries = pipelined(
@@ -108,7 +110,7 @@ function withRoles(request: ApiRequest, names: readonly string[]): Promise<Json.
   return Array.fromAsync(pipelined(names, userOf));
 }
 
-async function rolesOf({ client, context }: ApiRequest, name: string) {
+async function rolesOf({ client, context }: Caller, name: string) {
   return (await unless(client.call(auth.userGet, { name }, context), "userNotFound"))?.roles;
 }
 
@@ -117,7 +119,7 @@ async function rolesOf({ client, context }: ApiRequest, name: string) {
  * permissions, since a user may have it although nobody has created it.
  */
 async function permissionsOf(
-  { client, context }: ApiRequest,
+  { client, context }: Caller,
   role: string,
 ): Promise<readonly api.Permission[] | undefined> {
   const found = await unless(client.call(auth.roleGet, { role }, context), "roleNotFound");

@@ -1,4 +1,5 @@
 /** The answers about one value, and about all keys of a prefix. */
+import type { ImportOptions } from "../../../wire/key-files/index.ts";
 
 /** As in `/v1/`: bytes that are not UTF-8 are in base64. */
 export interface KeyJson {
@@ -83,6 +84,17 @@ export interface ImportPreview extends Admission {
   readonly warnings: readonly string[];
   /** The first changes. Those whose values would make the answer too large come without values. */
   readonly changes: readonly ImportChange[];
+}
+
+/**
+ * The member `tooCostly` of a problem with the status 413, if the console has stopped the work. The
+ * page then writes or parses the file itself, and sends an import with `format=entries`.
+ */
+export interface TooCostly {
+  /** As in `ExportAnswer`. */
+  readonly folder: KeyJson;
+  /** How the console has understood the `FILE_PARAMETERS`. */
+  readonly options: ImportOptions;
 }
 
 export interface ImportChange extends KeyJson {

@@ -48,6 +48,39 @@ export const browserScenarios: Scenarios = {
     await client.delete({ prefix: "ini/" });
   },
 
+  "the page parses and writes files that are too costly for the console": async (scenario) => {
+    const { page, goto, client } = scenario;
+    const dialog = page.getByRole("dialog");
+    const text = `b: {c: ~}\na: 上海\nlist:\n${"- 1\n".repeat(400_000)}`;
+    const file = { name: "a.yaml", mimeType: "text/plain", buffer: Buffer.from(text) };
+    page.setDefaultTimeout(120_000);
+    await goto("/keys?prefix=costly/");
+    await page
+      .getByRole("button", { name: /^Import/ })
+      .first()
+      .click();
+    await dialog.getByLabel("File", { exact: true }).setInputFiles(file);
+    await dialog.getByText("~ is read as null").waitFor();
+    await dialog.getByRole("button", { name: "Import 3 changes" }).click();
+    await dialog.waitFor({ state: "detached" });
+    assert.equal(`${Buffer.from((await client.get("costly/a"))!.bytes)}`, "上海");
+    assert.equal((await client.get("costly/list"))!.bytes.length, 800_001);
+    await client.delete("costly/list");
+
+    // The console gives up only at about 100,000 keys, so its refusal is played here.
+    const json = { status: 413, tooCostly: { folder: { key: "costly/" } } };
+    await page.route("**/api/export?*", (route) =>
+      route.fulfill({ status: 413, contentType: "application/problem+json", json }),
+    );
+    await page
+      .getByRole("button", { name: /^Export/ })
+      .first()
+      .click();
+    await dialog.getByText("2 keys").waitFor();
+    assert.match(await dialog.getByRole("tabpanel").innerText(), /a: 上海.*b:.*c: null/s);
+    await client.delete({ prefix: "costly/" });
+  },
+
   "Indent says when it turns a Java program's list into a text": async (scenario) => {
     const { page, goto, client, screenshot } = scenario;
     const warning = page.getByText("this list becomes a text");

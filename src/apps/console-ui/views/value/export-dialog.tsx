@@ -10,6 +10,7 @@ import { Text } from "../../parts/text.tsx";
 import { getJson, saveFile, useLoad } from "../../shell/api.ts";
 import { keyOf } from "../../shell/bytes.ts";
 import { useRoute } from "../../shell/router.ts";
+import { tooCostlyOf } from "./costly/too-costly.ts";
 import { Lines } from "./viewer.tsx";
 
 const FORMATS = [
@@ -24,7 +25,15 @@ export function ExportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
   const rev = useRoute().number("rev");
   const [format, setFormat] = useState<(typeof FORMATS)[number]["id"]>("yaml");
   const load = useLoad(
-    (signal) => getJson<ExportAnswer>("/api/export", { prefix, format, rev }, signal),
+    (signal) =>
+      getJson<ExportAnswer>("/api/export", { prefix, format, rev }, signal).catch(async (error) => {
+        const { folder } = tooCostlyOf(error);
+        return (await import("./costly/large-files.ts")).exportInPage(
+          folder,
+          { format, rev },
+          signal,
+        );
+      }),
     [format],
   );
   const { data } = load;

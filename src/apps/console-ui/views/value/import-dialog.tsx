@@ -11,10 +11,11 @@ import { RefusalNotice } from "../../parts/refusal.tsx";
 import { Loading, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { Problem, send, useLoad } from "../../shell/api.ts";
-import { keyOf, valueOf } from "../../shell/bytes.ts";
+import { keyOf, type Params, valueOf } from "../../shell/bytes.ts";
 import { Below } from "./export-dialog.tsx";
 import { type Choices, ImportOptions } from "./import-options.tsx";
 import { usePreviewedWrite } from "./previewed-write.tsx";
+import { tooCostlyOf } from "./costly/too-costly.ts";
 import { toastWithUndo } from "./undo.ts";
 
 const FORMATS: Readonly<Record<ImportFormat | "auto", string>> = {
@@ -51,11 +52,7 @@ export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
       if (file === undefined) return undefined;
       if (file.size > FILE_BYTES_MAX)
         throw new Problem(413, "The file is too large: use quordctl import --in-parts.");
-      const body = new Uint8Array(await file.arrayBuffer());
-      return {
-        body,
-        ...(await send<ImportPreview>("POST", "/api/import/preview", { params, body, signal })),
-      };
+      return await previewFile(new Uint8Array(await file.arrayBuffer()), params, signal);
     },
     [file, format, prune, choices],
   );
@@ -63,10 +60,10 @@ export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
   const total = data ? data.counts.added + data.counts.changed + data.counts.deleted : 0;
   const isReady = total > 0 && !load.isLoading;
   const write = usePreviewedWrite(load, async () => {
-    const { body, seen, folder } = data!;
+    const { sent, seen, folder } = data!;
     const { revision } = await send<Written>("POST", "/api/import", {
-      params: { ...params, seen },
-      body,
+      params: { ...sent.params, seen },
+      body: sent.body,
     });
     toastWithUndo(`Imported ${counted(total, "change")}`, { prefix: keyOf(folder) }, revision);
     onClose();
@@ -126,6 +123,32 @@ export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
       {data ? <Preview preview={data} total={total} /> : file && load.isLoading && <Loading />}
     </Dialog>
   );
+}
+
+interface Upload {
+  readonly params: Params;
+  readonly body: Uint8Array;
+}
+
+/** The preview, and what was `sent` for it: the file, or its keys if the page had to parse it. */
+async function previewFile(
+  file: Uint8Array,
+  params: Params,
+  signal: AbortSignal,
+): Promise<ImportPreview & { readonly sent: Upload }> {
+  const ask = async (sent: Upload) => {
+    const preview = await send<ImportPreview>("POST", "/api/import/preview", { ...sent, signal });
+    return { ...preview, sent };
+  };
+  try {
+    return await ask({ params, body: file });
+  } catch (error) {
+    const { options } = tooCostlyOf(error);
+    const list = (await import("./costly/large-files.ts")).entryListOf(file, options);
+    if (list === undefined) throw error;
+    const preview = await ask({ params: { ...params, format: "entries" }, body: list.body });
+    return { ...preview, warnings: [...list.warnings, ...preview.warnings] };
+  }
 }
 
 function FormatField({ format, onChange }: { format: string; onChange: (id: string) => void }) {

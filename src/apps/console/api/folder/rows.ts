@@ -1,21 +1,17 @@
 /** Keys with the beginnings of their values: those of a folder, and those in which two differ. */
-import { EMPTY_BYTES, keyAfter } from "../../../../common/base/index.ts";
-import { Deadline, prefixRange } from "../../../../client/core/index.ts";
-import { kindOf } from "../../../../client/history/index.ts";
-import {
-  compareFolders,
-  type FolderDifference,
-  readFolders,
-} from "../../../../client/transfer/index.ts";
+import { EMPTY_BYTES, equalBytes, keyAfter } from "../../../../common/base/index.ts";
+import { Deadline, kv, prefixRange } from "../../../../client/core/index.ts";
+import { kindOf, type Read } from "../../../../client/history/index.ts";
+import type { FolderDifference } from "../../../../client/transfer/index.ts";
 import { keyJson, Problem, pairJson } from "../../../../server/http-api/index.ts";
 import type { api } from "../../../../wire/proto/index.ts";
-import { sliceOf } from "../coordination/slice.ts";
 import { kubernetesObjectOf } from "../kubernetes.ts";
 import { boundedReader, folderIn, overlap } from "../prefix.ts";
 import type { ApiRequest } from "../request.ts";
-import { afterIn, readBounded } from "../search.ts";
+import { afterIn } from "../search.ts";
 import type { PairJson } from "../value-types.ts";
 import type { Comparison, Difference, FolderPage, RowJson } from "./folder-types.ts";
+import { type Folders, visitPairs } from "./visit-pairs.ts";
 
 const PAGE_ROWS = 50;
 /** A whole page can be copied with the default `--max-txn-ops` of 128. */
@@ -24,13 +20,12 @@ const ROW_BYTES_MAX = 1024;
 /** Two of the largest folders take 1,600 calls, for which the usual deadline is too short. */
 const COMPARE_MS = 50_000;
 
-export async function listFolder(request: ApiRequest): Promise<FolderPage> {
-  const { query } = request;
+export async function listFolder({ client, query, context }: ApiRequest): Promise<FolderPage> {
   const prefix = query.bytes("prefix") ?? EMPTY_BYTES;
   const after = afterIn(query, prefix);
   const read = { ...prefixRange(prefix), revision: query.number("rev") ?? 0, limit: PAGE_ROWS };
   if (after !== undefined) read.key = keyAfter(after);
-  const { kvs, count } = await readBounded(request, read);
+  const { kvs, count } = await client.call(kv.range, read, context);
   return { rows: kvs.map(rowJson), count };
 }
 
@@ -40,14 +35,27 @@ export async function getComparison(request: ApiRequest): Promise<Comparison> {
   if (overlap(from, to))
     throw new Problem(400, "name two folders of which neither contains the other");
   const context = { ...request.context, deadline: Deadline.in(COMPARE_MS) };
-  const folders = await readFolders(boundedReader({ ...request, context }, "diff"), { from, to });
-  // A copy turns the target into the source, so the target is the state before.
-  const { differences, equal } = await compareFolders(folders.to, folders.from);
-  const counts = { added: 0, changed: 0, deleted: 0, equal };
-  for (const difference of differences) counts[kindOf(difference)]++;
-  const slice = sliceOf(differences, query, PAGE_DIFFERENCES);
-  const items = slice.items.map(differenceJson);
-  return { from: keyJson(from), to: keyJson(to), counts, differences: { ...slice, items } };
+  const compare = (offset: number) =>
+    comparisonAt(boundedReader({ ...request, context }, "diff"), { from, to }, offset);
+  const found = await compare(query.number("offset", { min: 0 }) ?? 0);
+  const { offset, total } = found.differences;
+  if (offset < total || offset === 0) return found;
+  // There are fewer differences than before, so the last page is shown.
+  return await compare(Math.max(0, Math.ceil(total / PAGE_DIFFERENCES) - 1) * PAGE_DIFFERENCES);
+}
+
+async function comparisonAt(read: Read, folders: Folders, offset: number): Promise<Comparison> {
+  const counts = { added: 0, changed: 0, deleted: 0, equal: 0 };
+  const items: Difference[] = [];
+  let total = 0;
+  await visitPairs(read, folders, (pairs) => {
+    const { before, after } = pairs;
+    if (before && after && equalBytes(before.value, after.value)) return void counts.equal++;
+    counts[kindOf(pairs)]++;
+    if (total++ >= offset && items.length < PAGE_DIFFERENCES) items.push(differenceJson(pairs));
+  });
+  const differences = { offset, pageSize: PAGE_DIFFERENCES, total, items };
+  return { from: keyJson(folders.from), to: keyJson(folders.to), counts, differences };
 }
 
 function differenceJson(difference: FolderDifference): Difference {

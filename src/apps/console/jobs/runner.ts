@@ -1,0 +1,150 @@
+/**
+ * Runs the work on a whole file or folder in a thread. Parsing YAML takes a hundred times the
+ * length of the file, or more, and no check beforehand can tell. So the thread is watched, and
+ * ended at a limit.
+ */
+import { extname, join } from "node:path";
+import { getAsset, isSea } from "node:sea";
+import { Worker } from "node:worker_threads";
+import { SerialQueue } from "../../../common/base/index.ts";
+import { after, every, sleep, type Timer } from "../../../common/timers/index.ts";
+import {
+  asStatusError,
+  type CallContext,
+  canceled,
+  type Client,
+  Deadline,
+  kv,
+  type Unary,
+} from "../../../client/core/index.ts";
+import { Problem } from "../../../server/http-api/index.ts";
+import { type Job, JobTooCostly } from "../api/request.ts";
+import type { Call, CallResult, FromThread } from "./protocol.ts";
+
+const MIB = 1024 * 1024;
+const LIMITS = {
+  /** A job is ended when the process has grown by this much since the console was opened. */
+  growthBytes: 176 * MIB,
+  /**
+   * V8 keeps the heap of an ended thread for 8 s. While the process has grown by more than this, a
+   * job waits up to `releaseMs` after the last one.
+   */
+  startBytes: 88 * MIB,
+  releaseMs: 10_000,
+  /** The deadline of a job's calls. */
+  callsMs: 15_000,
+  /** A job that still computes after this time is ended. */
+  totalMs: 20_000,
+};
+/** The interval at which the memory of the process is read. */
+const SAMPLE_MS = 4;
+const WAITING_SAMPLE_MS = 100;
+/**
+ * V8's own limit leaves out buffers, and ends the whole process if a single large string exceeds
+ * it. So the thread never reaches that limit, which only makes V8 collect garbage more often.
+ */
+const RESOURCE_LIMITS = {
+  maxOldGenerationSizeMb: 256,
+  maxYoungGenerationSizeMb: 6,
+  codeRangeSizeMb: 64,
+};
+
+/** Runs one job at a time, each in a new thread, so that no job leaves garbage behind. */
+export class JobRunner {
+  readonly #limits: typeof LIMITS;
+  readonly #queue = new SerialQueue();
+  readonly #restingBytes = process.memoryUsage.rss();
+  #lastEndMs = -Infinity;
+
+  constructor(limits: Partial<typeof LIMITS> = {}) {
+    this.#limits = { ...LIMITS, ...limits };
+  }
+
+  /**
+   * Resolves with the answer as JSON. Rejects with `Problem` or `JobTooCostly`, or with
+   * `StatusError` after `signal`.
+   */
+  run(job: Job, client: Client, signal: AbortSignal): Promise<Uint8Array> {
+    return this.#queue.run(async () => {
+      await this.#awaitRelease(signal);
+      if (signal.aborted) throw canceled();
+      const thread = startThread(job);
+      const timers: Timer[] = [];
+      try {
+        return await this.#follow(thread, client, signal, timers);
+      } finally {
+        for (const timer of timers) timer.stop();
+        await thread.terminate();
+        this.#lastEndMs = performance.now();
+      }
+    });
+  }
+
+  get #grownBytes(): number {
+    return process.memoryUsage.rss() - this.#restingBytes;
+  }
+
+  async #awaitRelease(signal: AbortSignal): Promise<void> {
+    const { startBytes, releaseMs } = this.#limits;
+    const isDue = (): boolean => signal.aborted || performance.now() > this.#lastEndMs + releaseMs;
+    while (this.#grownBytes > startBytes && !isDue()) await sleep(WAITING_SAMPLE_MS);
+  }
+
+  #follow(thread: Worker, client: Client, signal: AbortSignal, timers: Timer[]) {
+    const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
+    const { growthBytes, callsMs, totalMs } = this.#limits;
+    const context = { signal, deadline: Deadline.in(callsMs) };
+    let mayHaveWritten = false;
+    const stop = (resource: string): void => reject(tooCostly(resource, { mayHaveWritten }));
+    timers.push(after(totalMs, () => stop("time")));
+    timers.push(every(SAMPLE_MS, () => this.#grownBytes > growthBytes && stop("memory")));
+    signal.addEventListener("abort", () => reject(canceled()));
+    thread.on("error", (error: NodeJS.ErrnoException) =>
+      error.code === "ERR_WORKER_OUT_OF_MEMORY" ? stop("memory") : reject(error),
+    );
+    const take = (message: FromThread): void => {
+      if (message.kind === "answer") resolve(message.json);
+      else if (message.kind === "problem")
+        reject(new Problem(message.status, message.message, message.fields));
+      else {
+        mayHaveWritten ||= message.method.path === kv.txn.path;
+        relay(message, client, context).then((result) => thread.postMessage(result, []), reject);
+      }
+    };
+    thread.on("message", take);
+    // A thread that is being ended can still send a call, which must not write after the refusal.
+    return promise.finally(() => thread.off("message", take));
+  }
+}
+
+async function relay(call: Call, client: Client, context: CallContext): Promise<CallResult> {
+  const { method, request, receiveBytesMax } = call;
+  try {
+    // Outside a namespace, `forward` does not look at the types of the messages.
+    const untyped = method as Unary<unknown, unknown>;
+    return await client.forward(untyped, request, { ...context, receiveBytesMax });
+  } catch (error) {
+    const { code, message, isUnprocessed } = asStatusError(error);
+    return { code, message, isUnprocessed };
+  }
+}
+
+function tooCostly(resource: string, { mayHaveWritten }: { mayHaveWritten: boolean }): Error {
+  const cause = `this needs more ${resource} than the console has for one request`;
+  if (mayHaveWritten) return new Problem(504, `${cause}; the write may have happened`);
+  return new JobTooCostly(`${cause}: use quordctl`);
+}
+
+/** The thread's code is an asset of the executable, or a file beside this source or its bundle. */
+function startThread(job: Job): Worker {
+  const code = isSea()
+    ? getAsset("console-thread.cjs", "utf8")
+    : join(import.meta.dirname, `console-thread${extname(import.meta.filename)}`);
+  return new Worker(code, {
+    eval: isSea(),
+    execArgv: [],
+    name: "console",
+    workerData: job,
+    resourceLimits: RESOURCE_LIMITS,
+  });
+}
