@@ -246,6 +246,21 @@ test("without a stream, 4 messages are posted at a time, 64 wait, and more are d
   await inbox.has(68);
 });
 
+test("without a stream, entries go before a full queue of heartbeats", async (t) => {
+  const { inbox, url } = await fixture(t);
+  const sender = new Transport(
+    transportOptions([]),
+    new FakeInbox({ memberId: 0xbn, clusterId: 0xc1n }),
+  );
+  t.after(() => sender.stop());
+  sender.setPeer(0xan, [url]);
+  const beat = messageOf({ type: MESSAGE_TYPE.heartbeat, from: 0xbn, to: 0xan, term: 1 });
+  const entries = [{ type: 0, term: 1, index: 1, data: new Uint8Array(1) }];
+  sender.send([...Array<Message>(68).fill(beat), { ...beat, type: MESSAGE_TYPE.app, entries }]);
+  await inbox.has(69);
+  assert.notEqual(inbox.received.at(-1)!.type, MESSAGE_TYPE.app);
+});
+
 test("an answer above its limit counts as no answer", async (t) => {
   for (const [length, kind] of [
     [2 ** 20, "value"],

@@ -59,10 +59,13 @@ export class Pipeline {
     }
     const isFull =
       this.#waiting.length >= PIPELINE_MESSAGES_MAX || this.#waitingBytes >= PIPELINE_BYTES_MAX;
-    if (isFull || this.#stop.signal.aborted) return false;
+    if ((isFull && !hasEntries) || this.#stop.signal.aborted) return false;
     const w = new Writer(256);
     writeRaftMessage(w, m);
-    this.#waiting.push({ body: w.copy(), from: m.from, hasEntries });
+    const encoded = { body: w.copy(), from: m.from, hasEntries };
+    // Reads can keep the queue full of heartbeats. The one append with entries goes first.
+    if (hasEntries) this.#waiting.unshift(encoded);
+    else this.#waiting.push(encoded);
     this.#isSendingEntries ||= hasEntries;
     this.#waitingBytes += w.length;
     if (this.#requests < REQUESTS_MAX) void this.#work();
