@@ -4,6 +4,7 @@ import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { api, encodeMessage, type Init, packEntry, Writer } from "../../wire/proto/index.ts";
 import { FakeConnection, type FakeStream } from "../../client/core/testkit.ts";
+import { freshDir } from "../../../test/lib/processes.ts";
 import { Link } from "./link.ts";
 
 const TIMEOUT_MS = 1000;
@@ -13,7 +14,10 @@ const NOT_UP_TO_DATE = /does not show that it is up to date/;
 function connect(t: TestContext) {
   useVirtualTime(t);
   const opened = Promise.withResolvers<FakeStream>();
-  const fake = new FakeConnection({ stream: (_, stream) => opened.resolve(stream) });
+  const snapshot = Promise.withResolvers<FakeStream>();
+  const fake = new FakeConnection({
+    stream: (path, stream) => (path.endsWith("/Snapshot") ? snapshot : opened).resolve(stream),
+  });
   const connection = Object.assign(fake, { heardMs: 0 });
   const link = new Link("a:1", { dial: async () => connection, timeoutMs: TIMEOUT_MS }, t.signal);
   t.after(() => link.close());
@@ -29,7 +33,8 @@ function connect(t: TestContext) {
     const response = { header: {}, settings: {}, entries: packed.view(), ...fields };
     stream.answer(encodeMessage(api.EntriesResponse, response));
   };
-  return { batches: link.entries({ fromIndex: 1, continuous: true }), send };
+  const batches = link.entries({ fromIndex: 1, continuous: true });
+  return { link, batches, send, snapshotOpened: snapshot.promise };
 }
 
 test("a response may take longer than the timeout to cross a slow link", async (t) => {
@@ -61,4 +66,14 @@ test("a member that falls silent is left", async (t) => {
   const { batches, send } = connect(t);
   await Promise.all([batches.next(), send(200, { revision: 1, confirmedIndex: 1 })]);
   await assert.rejects(batches.next(), NOT_UP_TO_DATE);
+});
+
+test("a snapshot that stalls fails, although entries keep arriving beside it", async (t) => {
+  const { link, batches, send, snapshotOpened } = connect(t);
+  const failing = assert.rejects(link.snapshot(freshDir()), /does not answer in time/);
+  const stream = await snapshotOpened;
+  for (let rounds = 0; rounds < 130; rounds++)
+    await Promise.all([batches.next(), send(500, { confirmedIndex: 1 })]);
+  stream.finish("ok");
+  await failing;
 });

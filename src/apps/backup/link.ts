@@ -129,7 +129,8 @@ export class Link {
     const stream = await this.#open(this.#client.stream(maintenance.snapshot), {});
     try {
       for (;;) {
-        const piece = await this.#receive(stream.next(), SNAPSHOT_SILENCE_MS);
+        // Other bytes are no sign of progress here, since entries arrive on the same connection.
+        const piece = await this.#wait(stream.next(), Deadline.in(SNAPSHOT_SILENCE_MS));
         if (piece === undefined) return;
         yield piece.blob;
       }
@@ -149,7 +150,7 @@ export class Link {
   }
 
   /** Waits for a message for as long as bytes keep arriving, with pauses below `silenceMs`. */
-  async #receive<T>(message: Promise<T>, silenceMs: number, late = noAnswer): Promise<T> {
+  async #receive<T>(message: Promise<T>, silenceMs: number, late: () => Error): Promise<T> {
     const silence = Promise.withResolvers<never>();
     const check = (): void => {
       const leftMs = (this.#connection?.heardMs ?? -Infinity) + silenceMs - performance.now();
