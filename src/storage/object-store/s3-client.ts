@@ -44,6 +44,8 @@ export interface S3Request {
   readonly body?: Body;
   /** If this is not set, the answer may be empty. */
   readonly needsXml?: true;
+  /** What the plain XML of the answer must match, where another answer would be misread. */
+  readonly shape?: RegExp;
   readonly signal: AbortSignal | undefined;
   /** The request is not repeated. */
   readonly isOnce?: true;
@@ -114,6 +116,7 @@ export class S3Client {
         const error = errorWithin(request, response, xml);
         if (error !== undefined) throw error;
         if (xml === "" ? request.needsXml : !isFromS3(xml)) throw notFromS3(request.what, text);
+        if (request.shape?.test(xml) === false) throw notFromS3(request.what, text);
         return { xml, headers: response.headers };
       } catch (error) {
         if (error instanceof S3Error) error.isAfterRetry = tries > 1;

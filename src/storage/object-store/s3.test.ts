@@ -145,6 +145,23 @@ test("an answer without content may be one tag, but a list must be complete", as
   }
 });
 
+test("an answer to another question is no empty list, and does not end a list", async (t) => {
+  const more = "<IsTruncated>true</IsTruncated><NextContinuationToken>n</NextContinuationToken>";
+  const first = says(200, `<ListBucketResult>${more}</ListBucketResult>`);
+  for (const xml of [
+    // A server that does not expect the bucket in the host name lists its buckets.
+    "<ListAllMyBucketsResult><Buckets><Bucket><Name>b</Name></Bucket></Buckets></ListAllMyBucketsResult>",
+    "<Response><Status>maintenance</Status></Response>",
+  ]) {
+    for (const earlier of [[], [first]]) {
+      const { store } = await scripted(t, [...earlier, ...Array<Answer>(3).fill(says(200, xml))]);
+      await assert.rejects(Array.fromAsync(store.list("")), /not S3's/);
+    }
+    const { store } = await scripted(t, [says(200, xml), listing({ x: 3 })]);
+    assert.equal(await store.sizeOf("x"), 3);
+  }
+});
+
 test("NoSuchUpload in place of a list of uploads means that there are none", async (t) => {
   const { store } = await scripted(t, [fails(404, "NoSuchUpload"), fails(404, "NoSuchBucket")]);
   await store.sweep("", 0);

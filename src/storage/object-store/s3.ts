@@ -22,6 +22,12 @@ const HEAD_BYTES = 256;
 /** Matches the start of a web page. The content type is no help: Swift labels all answers HTML. */
 const WEB_PAGE = /^\s*<(!doctype html|!--|html|head|body|meta|title|script|h1)/i;
 
+/**
+ * Matches a page of objects or uploads, by its root or by an element. Any other answer, such as a
+ * list of buckets, would look like an empty last page.
+ */
+const PAGE = /^<List(Bucket|Object|Multipart)|<(Contents|Upload|IsTruncated|KeyCount|MaxKeys)>/;
+
 /** Objects in a bucket. Uses no conditional write and no newer checksum: many servers lack them. */
 export class S3Store implements ObjectStore {
   readonly url: string;
@@ -191,7 +197,7 @@ export class S3Store implements ObjectStore {
   ): AsyncIterable<string> {
     const seen = new Set([""]);
     for (let query = subject.query ?? {}; ; ) {
-      const { xml } = await this.#client.call({ ...subject, method: "GET", query, needsXml: true });
+      const { xml } = await this.#client.call({ ...subject, method: "GET", query, shape: PAGE });
       yield xml;
       if (textOf(xml, "IsTruncated").trim().toLowerCase() !== "true") return;
       const next = Object.entries(cursors).map(([name, from]) => [name, textOf(xml, from)]);
