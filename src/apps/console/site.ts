@@ -7,7 +7,6 @@ import {
   Problem,
   problemOf,
 } from "../../server/http-api/index.ts";
-import { collectGarbage } from "../../server/process/index.ts";
 import { About } from "./about.ts";
 import type { Authenticator } from "./access/authenticator.ts";
 import type { Connection } from "./access/connection.ts";
@@ -19,6 +18,7 @@ import type { NoSession, SessionInfo, SignedIn } from "./api/session-types.ts";
 import { forwardedPeer, pathWithin } from "./external-url.ts";
 import { admit, isApiPath, type Site } from "./guard.ts";
 import { JobRunner } from "./jobs/runner.ts";
+import { countGarbage } from "./load/garbage.ts";
 import { type Lane, newLanes, USUAL_BODY_BYTES_MAX } from "./load/lanes.ts";
 import { pagingClient } from "./load/paging-client.ts";
 import { Page, type ReadPageFile } from "./page.ts";
@@ -91,9 +91,7 @@ export class ConsoleSite {
     const lane = laneOf(request, route);
     if (lane === "large") await this.#checkBeforehand(request, principal, route);
     await request.enter(this.#lanes[lane], principal.name ?? "");
-    // V8 would let the bodies and answers of several large requests pile up as garbage.
-    if (lane === "large") collectGarbage();
-    const bytes = await request.body();
+    const bytes = countGarbage(await request.body());
     const failure = await authenticator.confirm(principal, request).catch(asStatusError);
     if (failure instanceof StatusError) return await this.#answerUnconfirmed(request, failure);
     // The session may have ended during these waits.

@@ -2,6 +2,7 @@ import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import { asStatusError, type Client, kv } from "../../../client/core/index.ts";
 import { isTooLarge } from "../../../client/recipes/index.ts";
 import { api, decodeMessage, encodeMessage } from "../../../wire/proto/index.ts";
+import { countGarbage } from "./garbage.ts";
 
 /** The longest answer to a read of several keys that has a limit. */
 const PAGE_BYTES_MAX = 4 * 1024 * 1024;
@@ -21,7 +22,7 @@ export function pagingClient(client: Client, onStream: () => void): Client {
   view.forward = async (method, request, context) => {
     const upTo = (bytesMax: number, bytes: Uint8Array): Promise<Uint8Array> => {
       const receiveBytesMax = Math.min(bytesMax, context.receiveBytesMax ?? Infinity);
-      return client.forward(method, bytes, { ...context, receiveBytesMax });
+      return client.forward(method, bytes, { ...context, receiveBytesMax }).then(countGarbage);
     };
     if (method.path !== kv.range.path) return await upTo(ANSWER_BYTES_MAX, request);
     const read = decodeMessage(api.RangeRequest, request);

@@ -67,7 +67,7 @@ export const browserScenarios: Scenarios = {
     assert.equal((await client.get("costly/list"))!.bytes.length, 800_001);
     await client.delete("costly/list");
 
-    // The console gives up only at about 100,000 keys, so its refusal is played here.
+    // The console gives up only at very many keys, so its refusal is played here.
     const json = { status: 413, tooCostly: { folder: { key: "costly/" } } };
     await page.route("**/api/export?*", (route) =>
       route.fulfill({ status: 413, contentType: "application/problem+json", json }),
