@@ -3,7 +3,11 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { Caller } from "../test/clients/console/caller.ts";
+import { Daemon } from "../test/lib/daemon.ts";
+import { startMember } from "../test/lib/processes.ts";
 import { commitOf } from "./commit.ts";
+import { SNAPSHOT_FLAGS } from "./launcher.ts";
 
 test("without the start-up snapshot, only a rollback loads quordctl's code for backups", () => {
   const dist = join(import.meta.dirname, "../dist");
@@ -32,6 +36,23 @@ test("only the thread for schemas has their validator", () => {
     readFileSync(join(import.meta.dirname, "../dist", name)).includes("must NOT have additional");
   const bundles = ["schema-thread.cjs", "quord.main.cjs", "quordctl.main.cjs", "testing.cjs"];
   assert.deepEqual(bundles.filter(has), ["schema-thread.cjs"]);
+});
+
+test("the console's thread runs in a process that starts from the tools' snapshot", async (t) => {
+  const member = await startMember("quord");
+  t.after(() => member.stop());
+  const flags = SNAPSHOT_FLAGS.filter((flag) => flag !== "--no-rehash-snapshot");
+  const dist = join(import.meta.dirname, "../dist");
+  const node = [process.execPath, ...flags, "--snapshot-blob", join(dist, "snapshot/tools.blob")];
+  const command = ["quordctl", "console", `--endpoints=${member.endpoint}`];
+  // A release has the console's bundle as an asset. Here it is found through NODE_PATH.
+  const daemon = new Daemon("env", [`NODE_PATH=${dist}`, ...node, ...command]);
+  t.after(() => daemon.stop());
+  const link = /http:\S+#code=\w+(?=\n)/;
+  await daemon.until(() => link.test(daemon.log));
+  const caller = await Caller.of(link.exec(daemon.log)![0]);
+  const preview = "POST /api/import/preview?prefix=shop/&name=a.yaml";
+  assert.match((await caller.ask(preview, { body: "a: 1" })).text, /"added":1/);
 });
 
 test("--version of each program names the commit of the build and the package's version", () => {

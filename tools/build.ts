@@ -6,6 +6,7 @@ import { isAscii } from "node:buffer";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type BuildOptions, type Metafile, type Plugin } from "esbuild";
 import { BUILT_FROM_COMMIT, BUNDLE } from "./bundle-options.ts";
@@ -77,6 +78,23 @@ const withoutRe2js: Plugin = {
     onResolve({ filter: /^re2js$/ }, ({ path }) => ({ path, namespace: "loader" }));
     onResolve({ filter: /^\.\/re2js\.cjs$/ }, () => ({ external: true }));
     onLoad({ filter: /^re2js$/, namespace: "loader" }, () => ({ contents: RE2JS_LOADER }));
+  },
+};
+
+/**
+ * A release starts the console from the tools' snapshot. There, a thread that loads node:net or
+ * node:crypto aborts the whole process. The console's thread uses neither, so its bundle has only
+ * the files that it needs, and not all that the entry points of their modules import.
+ */
+const onlyWhatIsUsed: Plugin = {
+  name: "only-what-is-used",
+  setup({ onResolve }) {
+    onResolve({ filter: /^\..*\.ts$/ }, ({ path, resolveDir }) =>
+      resolveDir.startsWith(join(root, "src"))
+        ? { path: join(resolveDir, path), sideEffects: false }
+        : undefined,
+    );
+    onResolve({ filter: /^node:/ }, ({ path }) => ({ path, external: true, sideEffects: false }));
   },
 };
 
@@ -156,6 +174,7 @@ await bundleWith({ entryPoints: ["src/apps/console/index.ts"], outfile: "dist/co
 await bundleWith({
   entryPoints: ["src/apps/console/jobs/console-thread.ts"],
   outfile: "dist/console-thread.cjs",
+  plugins: [onlyWhatIsUsed],
 });
 await bundleWith({ entryPoints: ["re2js"], outfile: "dist/re2js.cjs", sourcemap: false });
 for (const [library, file] of Object.entries(LICENSES)) {

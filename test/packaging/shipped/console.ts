@@ -29,6 +29,8 @@ export function testConsole({ name, bin, library }: Installation): void {
       await daemon.until(() => LINK.test(daemon.log));
       const caller = await Caller.of(LINK.exec(daemon.log)![0]);
       assert.equal(await caller.status("PUT /v1/keys/a"), 200);
+      // An export needs the bundle of the thread.
+      assert.match((await caller.ask("GET /api/export?format=env")).text, /"count":1/);
       assert.match((await caller.ask("GET /")).text, /<script type="module" src="\.\/assets\//);
       for (const file of readdirSync(ASSETS)) {
         const { bytes } = await caller.ask(`GET /assets/${file}`);

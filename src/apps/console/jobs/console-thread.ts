@@ -2,16 +2,10 @@
 import { once } from "node:events";
 import { parentPort, workerData } from "node:worker_threads";
 import { SerialQueue } from "../../../common/base/index.ts";
-import {
-  type CallContext,
-  Client,
-  dial,
-  LONG_LIVED_CLIENT,
-  StatusError,
-  type Unary,
-} from "../../../client/core/index.ts";
+import { type Client, decodeReply, StatusError } from "../../../client/core/index.ts";
 import { jsonText, Problem, problemOf, Query } from "../../../server/http-api/index.ts";
 import { FLATTENING } from "../../../wire/key-files/index.ts";
+import { encodeMessage } from "../../../wire/proto/index.ts";
 import { exportPrefix, importFile, previewImport, renamePrefix } from "../api/prefix.ts";
 import { previewOf } from "../api/preview.ts";
 import type { Job, JobName, JobRequest } from "../api/request.ts";
@@ -29,26 +23,23 @@ const HANDLERS: Readonly<Record<JobName, (request: JobRequest) => Promise<object
 // this limit, aliases could make a list of 500 MB in one step, which nothing can interrupt.
 FLATTENING.charactersMax = 43_000_000;
 
-/** Has the runner make its calls, with the rights and the deadline of the request. */
-class RelayedClient extends Client {
-  readonly #calls = new SerialQueue();
+const calls = new SerialQueue();
 
-  override async forward(
-    { path, retry }: Unary<unknown, unknown>,
-    request: Uint8Array,
-    { receiveBytesMax }: CallContext,
-  ): Promise<Uint8Array> {
-    const result = await this.#calls.run(async (): Promise<CallResult> => {
-      post({ kind: "call", method: { path, retry }, request, receiveBytesMax });
-      return (await once(parentPort!, "message"))[0];
-    });
-    if (result instanceof Uint8Array) return result;
-    throw new StatusError(result.code, result.message, result.isUnprocessed);
-  }
-}
+/** Has the runner make a call, with the rights and the deadline of the request. */
+const call: Client["call"] = async (method, message, { receiveBytesMax } = {}) => {
+  const { path, retry } = method;
+  const request = encodeMessage(method.request, message);
+  const result = await calls.run(async (): Promise<CallResult> => {
+    post({ kind: "call", method: { path, retry }, request, receiveBytesMax });
+    return (await once(parentPort!, "message"))[0];
+  });
+  if (result instanceof Uint8Array) return decodeReply(method, result, message);
+  throw new StatusError(result.code, result.message, result.isUnprocessed);
+};
 
 async function run({ name, isWrite, rawQuery, parameters, bytes }: Job): Promise<void> {
-  const client = new RelayedClient({ ...LONG_LIVED_CLIENT, endpoints: [], dial });
+  // No job opens a stream. A whole client would load node:net: see `tools/build.ts`.
+  const client = { call } as Client;
   const query = new Query(rawQuery, parameters);
   try {
     const answer = await HANDLERS[name]({ client, query, bytes, context: {} });
@@ -66,4 +57,5 @@ function post(message: FromThread, transferred: ArrayBuffer[] = []): void {
   parentPort!.postMessage(message, transferred);
 }
 
-void run(workerData);
+// To pass an uncaught error on, Node loads node:v8, which would abort the process of a release.
+run(workerData).catch((error: Error) => post({ kind: "bug", stack: `${error.stack}` }));

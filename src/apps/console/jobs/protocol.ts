@@ -14,5 +14,6 @@ export type CallResult = Uint8Array | Pick<StatusError, "code" | "message" | "is
 
 export type FromThread =
   | Call
+  | { readonly kind: "bug"; readonly stack: string }
   | { readonly kind: "answer"; readonly json: Uint8Array }
   | ({ readonly kind: "problem" } & Pick<Problem, "status" | "message" | "fields">);

@@ -104,6 +104,7 @@ export class JobRunner {
     );
     const take = (message: FromThread): void => {
       if (message.kind === "answer") resolve(message.json);
+      else if (message.kind === "bug") reject(new Error(message.stack));
       else if (message.kind === "problem")
         reject(new Problem(message.status, message.message, message.fields));
       else {
