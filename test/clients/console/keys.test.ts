@@ -2,22 +2,20 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Match, Matches } from "../../../src/apps/console/api/search-types.ts";
-import { openConsole } from "../../../src/apps/console/index.ts";
 import { eventually } from "../../lib/until.ts";
 import { startFixture } from "../../lib/clients/fixture.ts";
 import { Caller } from "./caller.ts";
+import { ConsoleProcess } from "./process.ts";
 
 async function opened(t: TestContext) {
   const { server, fixture } = await startFixture(t, undefined, { timeoutMs: 60_000 });
-  const running = await openConsole({
-    connection: { endpoints: server.endpoints },
-    listen: { host: "127.0.0.1", port: 0 },
-    isReadOnly: false,
-    readPageFile: async () => undefined,
-    log: assert.fail,
+  // The console limits the memory of its whole process, so it cannot share one with the server.
+  const running = await ConsoleProcess.start([`--endpoints=${server.endpoints.join(",")}`]);
+  t.after(async () => {
+    await running.stop();
+    assert.equal(running.log, "");
   });
-  t.after(() => running.close());
-  return { caller: await Caller.of(running.newLink()), client: fixture.client };
+  return { caller: await Caller.of(await running.link()), client: fixture.client };
 }
 
 async function search(caller: Caller, query: string) {

@@ -31,10 +31,10 @@ const LIMITS = {
    */
   startBytes: 88 * MIB,
   releaseMs: 10_000,
-  /** The deadline of a job's calls. */
+  /** The time for all calls of a job, from the first one on. */
   callsMs: 15_000,
   /** A job that still computes after this time is ended. */
-  totalMs: 20_000,
+  totalMs: 30_000,
 };
 /** The interval at which the memory of the process is read. */
 const SAMPLE_MS = 4;
@@ -93,7 +93,7 @@ export class JobRunner {
   #follow(thread: Worker, client: Client, signal: AbortSignal, timers: Timer[]) {
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
     const { growthBytes, callsMs, totalMs } = this.#limits;
-    const context = { signal, deadline: Deadline.in(callsMs) };
+    let context: CallContext | undefined;
     let mayHaveWritten = false;
     const stop = (resource: string): void => reject(tooCostly(resource, { mayHaveWritten }));
     timers.push(after(totalMs, () => stop("time")));
@@ -109,6 +109,7 @@ export class JobRunner {
         reject(new Problem(message.status, message.message, message.fields));
       else {
         mayHaveWritten ||= message.method.path === kv.txn.path;
+        context ??= { signal, deadline: Deadline.in(callsMs) };
         relay(message, client, context).then((result) => thread.postMessage(result, []), reject);
       }
     };
