@@ -392,6 +392,18 @@ test("with repeatsProbesEmpty, the entries of a lost probe are sent again", () =
   assert.deepEqual(probing().sentAfter({ index: 1 }), [[1, 2, 3]]);
 });
 
+test("with repeatsProbesEmpty, the answer to a slow probe brings its follower the commit index", () => {
+  const it = leader([1n, 2n, 3n], { repeatsProbesEmpty: true });
+  it.node.step(message({ type: MESSAGE_TYPE.appResp, from: 3n, to: 1n, term: 2, index: 2 }));
+  it.node.step(message({ type: MESSAGE_TYPE.heartbeatResp, from: 2n, to: 1n, term: 2 }));
+  settle(it);
+  it.node.step(message({ type: MESSAGE_TYPE.appResp, from: 2n, to: 1n, term: 2, index: 2 }));
+  assert.deepEqual(
+    settle(it).map(({ to, index, commit }) => ({ to, index, commit })),
+    [{ to: 2n, index: 2, commit: 2 }],
+  );
+});
+
 test("with repeatsProbesEmpty, a probe for compacted entries becomes a snapshot", () => {
   const { it, sentAfter } = probing();
   it.storage.createSnapshot(2, undefined, bytes("state"));

@@ -40,6 +40,8 @@ export function maybeSendAppend(
  * Asks a member again whether its log matches, with an append that has no entries. The progress
  * stays paused. If the first probe is only slow, it arrives first and its answer counts. If it was
  * lost, the answer to this append makes the leader send the entries again.
+ *
+ * `sentCommit` stays as it is, because this append commits none of the first probe's entries.
  */
 export function repeatProbe(raft: Raft, to: bigint, progress: Progress): void {
   const index = progress.next - 1;
@@ -47,7 +49,6 @@ export function repeatProbe(raft: Raft, to: bigint, progress: Progress): void {
   if (logTerm === undefined) return void maybeSendSnapshot(raft, to, progress);
   const commit = raft.log.committed;
   raft.send(message({ type: MESSAGE_TYPE.app, to, index, logTerm, commit }));
-  progress.sentCommit = commit;
 }
 
 /**
