@@ -6,8 +6,8 @@
 /** Bytes that a peer may send on a stream before it has to wait. Most requests are shorter. */
 export const STREAM_WINDOW_BYTES = 1024 * 1024;
 /**
- * A stream's window is refilled after so many bytes. The peer can send the rest of the window in each
- * round trip, so a client refills early: a backup or a snapshot may come over a long link.
+ * A stream's window is refilled after so many bytes. The peer can send the rest of the window in
+ * each round trip, so a client refills early: a backup or a snapshot may come over a long link.
  */
 export const STREAM_REFILL_BYTES = {
   server: STREAM_WINDOW_BYTES / 2,
