@@ -23,6 +23,8 @@ export class Progress {
   state: ProgressState = "probe";
   /** The index of the snapshot that was sent, in state "snapshot". */
   pendingSnapshot = 0;
+  /** The last entry that was sent in state "probe". 0 if `extendProbe` has nothing to extend. */
+  probeEnd = 0;
   /** Whether the follower has answered since the last quorum check. Always true for the leader. */
   recentActive = false;
   /**
@@ -69,6 +71,7 @@ export class Progress {
   #reset(state: ProgressState): void {
     this.paused = false;
     this.pendingSnapshot = 0;
+    this.probeEnd = 0;
     this.state = state;
     this.inflights.reset();
   }
@@ -77,7 +80,9 @@ export class Progress {
   sentEntries(count: number, bytes: number): void {
     assert(this.state !== "snapshot", "entries sent while a snapshot is under way");
     if (this.state === "probe") {
-      if (count > 0) this.paused = true;
+      if (count === 0) return;
+      this.paused = true;
+      this.probeEnd = this.next + count - 1;
       return;
     }
     if (count > 0) {

@@ -367,15 +367,35 @@ test("the outcome of a snapshot decides where its receiver is probed next", () =
   }
 });
 
-/** A leader whose probe for member 2, with the entry 2, is unanswered. */
-function probing(): { it: Member; sentAfter: (m: Partial<Message>) => number[][] } {
+/** A leader whose probe for member 2, with the entry 2, is unanswered. Its entry 3 is `later`. */
+function probing(later: Uint8Array): {
+  it: Member;
+  sentAfter: (m: Partial<Message>) => number[][];
+} {
   const it = leader([1n, 2n], { repeatsProbesEmpty: true });
   const sentAfter = (m: Partial<Message>): number[][] => {
     it.node.step(message({ type: MESSAGE_TYPE.appResp, from: 2n, to: 1n, term: 2, ...m }));
     return settle(it).map(({ index, entries }) => [index].concat(entries.map((one) => one.index)));
   };
-  it.node.propose([bytes("later")]);
+  it.node.propose([later]);
   assert.deepEqual(settle(it), []);
+  return { it, sentAfter };
+}
+
+test("with repeatsProbesEmpty, a member that lacks little gets each later entry once", () => {
+  const { it, sentAfter } = probing(bytes("later"));
+  const answer = { type: MESSAGE_TYPE.heartbeatResp };
+  assert.deepEqual(sentAfter(answer), [[2, 3], [1]]);
+  assert.deepEqual(sentAfter(answer), [[3], [1]]);
+  assert.deepEqual(sentAfter({ index: 2, reject: true, rejectHint: 1 }), []);
+  it.node.propose([new Uint8Array(64 * 1024)]);
+  settle(it);
+  assert.deepEqual(sentAfter(answer), [[1]]);
+});
+
+/** The leader of `probing`, which has repeated the probe for a member that lacks much. */
+function repeating(): ReturnType<typeof probing> {
+  const { it, sentAfter } = probing(new Uint8Array(65 * 1024));
   for (let i = 0; i < 3; i++) {
     assert.deepEqual(sentAfter({ type: MESSAGE_TYPE.heartbeatResp }), [[1]]);
   }
@@ -383,13 +403,13 @@ function probing(): { it: Member; sentAfter: (m: Partial<Message>) => number[][]
 }
 
 test("with repeatsProbesEmpty, the entries of a slow probe are sent once", () => {
-  const { sentAfter } = probing();
+  const { sentAfter } = repeating();
   assert.deepEqual(sentAfter({ index: 2 }), [[2, 3]]);
   assert.deepEqual(sentAfter({ index: 1 }), []);
 });
 
 test("with repeatsProbesEmpty, the entries of a lost probe are sent again", () => {
-  assert.deepEqual(probing().sentAfter({ index: 1 }), [[1, 2, 3]]);
+  assert.deepEqual(repeating().sentAfter({ index: 1 }), [[1, 2, 3]]);
 });
 
 test("with repeatsProbesEmpty, the answer to a slow probe brings its follower the commit index", () => {
@@ -405,7 +425,7 @@ test("with repeatsProbesEmpty, the answer to a slow probe brings its follower th
 });
 
 test("with repeatsProbesEmpty, a probe for compacted entries becomes a snapshot", () => {
-  const { it, sentAfter } = probing();
+  const { it, sentAfter } = repeating();
   it.storage.createSnapshot(2, undefined, bytes("state"));
   it.storage.compact(2);
   sentAfter({ type: MESSAGE_TYPE.heartbeatResp });

@@ -6,6 +6,9 @@ import { type Entry, hex, MESSAGE_TYPE, message, panic } from "./types.ts";
 
 /** The leader's messages to its followers: appends, snapshots and heartbeats. */
 
+/** A probe is extended up to this size. These bytes may be sent again after its answer. */
+const EXTENDED_PROBE_BYTES_MAX = 64 * 1024;
+
 /** Sends entries, or only the commit index, to all members that can take them. */
 export function broadcastAppend(raft: Raft): void {
   for (const [to, progress] of raft.others()) maybeSendAppend(raft, to, progress, { empty: true });
@@ -41,14 +44,37 @@ export function maybeSendAppend(
  * stays paused. If the first probe is only slow, it arrives first and its answer counts. If it was
  * lost, the answer to this append makes the leader send the entries again.
  *
- * `sentCommit` stays as it is, because this append commits none of the first probe's entries.
+ * `sentCommit` stays as it is, because an append commits no entries beyond its own.
  */
 export function repeatProbe(raft: Raft, to: bigint, progress: Progress): void {
   const index = progress.next - 1;
   const logTerm = raft.log.term(index);
   if (logTerm === undefined) return void maybeSendSnapshot(raft, to, progress);
+  extendProbe(raft, to, progress);
   const commit = raft.log.committed;
   raft.send(message({ type: MESSAGE_TYPE.app, to, index, logTerm, commit }));
+}
+
+/**
+ * Sends the entries after an unanswered probe, and the commit index, if the member lacks little.
+ * A member answers a probe only after a write to its disk, but applies entries before that. So a
+ * member with a slow disk can answer its clients right after an election.
+ */
+function extendProbe(raft: Raft, to: bigint, progress: Progress): void {
+  const { log } = raft;
+  const { next, probeEnd: index } = progress;
+  if (index < next) return;
+  const lacking = log.entries(next, EXTENDED_PROBE_BYTES_MAX)!;
+  if (lacking.at(-1)!.index < log.lastIndex || payloadBytes(lacking) > EXTENDED_PROBE_BYTES_MAX) {
+    progress.probeEnd = 0;
+    return;
+  }
+  const entries = lacking.slice(index + 1 - next);
+  const logTerm = log.term(index)!;
+  raft.send(
+    message({ type: MESSAGE_TYPE.app, to, index, logTerm, entries, commit: log.committed }),
+  );
+  progress.probeEnd = log.lastIndex;
 }
 
 /**
