@@ -244,8 +244,8 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       "backup-page-is-an-answer",
       "a proxy's page passes for an answer of S3",
       `${STORES}/s3-client.ts`,
-      "root: string | undefined): boolean {",
-      "root: string | undefined): boolean { return true;",
+      "function isFromS3(xml: string): boolean {",
+      "function isFromS3(xml: string): boolean { return true;",
     ),
   ),
   ...under(
