@@ -69,7 +69,7 @@ export class Network {
       enter: ["ip", "netns", "exec", name],
     }));
     const network = new Network(id, names, bridge, namespaces);
-    process.once("exit", () => network.close());
+    process.once("exit", network.close);
     must("addr", "add", `10.213.${third}.254/24`, "dev", bridge);
     must("link", "set", bridge, "up");
     for (const [i, name] of names.entries()) {
@@ -131,11 +131,12 @@ export class Network {
     }
   }
 
-  close(): void {
+  readonly close = (): void => {
+    process.off("exit", this.close);
     // By a second call, the bridge's name may belong to another process.
     if (this.#isClosed) return;
     this.#isClosed = true;
     for (const name of this.#names) ip("netns", "del", name);
     ip("link", "del", this.bridge);
-  }
+  };
 }

@@ -4,7 +4,7 @@
  *
  *   npm run suite -- links [--quick] [--only REGEXP] [--programs etcd,quord,both] [--rounds 1]
  *                          [--mbit 8,20,100] [--round-trip-ms 80] [--write-share 0.5]
- *                          [--backlog-seconds 4] [--value-bytes 20000] [--reads-per-second 20]
+ *                          [--backlog-seconds 3] [--value-bytes 20000] [--reads-per-second 20]
  *
  * The backlog is what the link carries in `--backlog-seconds`. A trial fails if it never ends,
  * sends too many bytes or causes an election. Its time is printed beside etcd's, but not judged.
@@ -47,7 +47,7 @@ function trialsAt(mbitPerSecond: number): [name: string, runs: Runs][] {
   const link = { mbitPerSecond, roundTripMs: setting("round-trip-ms", 80) };
   const trial: Trial = {
     link,
-    backlogBytes: setting("backlog-seconds", 4) * bytesPerSecond(link),
+    backlogBytes: setting("backlog-seconds", 3) * bytesPerSecond(link),
     writeShare: setting("write-share", 0.5),
     valueBytes: setting("value-bytes", 20_000),
     readsPerSecond: setting("reads-per-second", 20),

@@ -38,6 +38,7 @@ export class Sites {
   /** Puts the distant machine behind the link. Until then, it is as near as the others. */
   async separate({ mbitPerSecond, roundTripMs }: Link): Promise<void> {
     const { bridge } = this.#network;
+    process.once("exit", this.close);
     const [farBridge, near, far] = [`${bridge}far`, `${bridge}a`, `${bridge}b`];
     sh(`ip link add ${farBridge} up type bridge`);
     this.#cleanups.push(() => sh(`ip link del ${farBridge}`));
@@ -58,8 +59,9 @@ export class Sites {
     return Number(/Sent (\d+)/.exec(sh(`tc -s qdisc show dev ${this.#port}`))![1]);
   }
 
-  close(): void {
+  readonly close = (): void => {
+    process.off("exit", this.close);
     for (const cleanup of this.#cleanups.splice(0).toReversed()) cleanup();
     this.#network.close();
-  }
+  };
 }
