@@ -8,8 +8,11 @@ export type Lane = keyof ReturnType<typeof newLanes>;
 
 export function newLanes() {
   return {
-    /** The files of the page. Nobody has signed in yet, so an address stands for the user. */
-    page: new Places({ total: 32, ofUser: 32, patienceMs: 5000 }),
+    /**
+     * The files of the page. Nobody has signed in yet, so an address stands for the user. Several
+     * people can share an address, so a slow client gets no longer patience from its own address.
+     */
+    page: new Places({ total: 64, ofUser: 32, patienceMs: 5000, ownPatienceMs: 5000 }),
     /** Questions to the members about themselves. They are small, but wait for silent members. */
     status: new Places({ total: 64, ofUser: 16, patienceMs: 5000 }),
     /** Requests that hold one page of keys, or one value. */

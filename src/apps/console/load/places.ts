@@ -4,7 +4,6 @@ import { every, type Timer } from "../../../common/timers/index.ts";
 const LOOK_MS = 500;
 /** Above this number of waiting requests, a user's next one is refused. */
 const WAITING_OF_USER_MAX = 256;
-/** The patience with a slow client that delays only other requests of its own user. */
 const OWN_PATIENCE_MS = 60_000;
 
 export interface PlaceLimits {
@@ -12,6 +11,8 @@ export interface PlaceLimits {
   readonly ofUser: number;
   /** While all places are taken and a request waits, a slow client keeps its place this long. */
   readonly patienceMs: number;
+  /** The patience with a slow client that delays only requests of its own user. By default 60 s. */
+  readonly ownPatienceMs?: number;
 }
 
 /** A request that needs a place. */
@@ -81,7 +82,8 @@ export class Places {
   /** Disconnects the clients that have kept others waiting for too long. */
   #look(): void {
     const isFull = this.#holders.size === this.#limits.total;
-    const patienceMs = isFull ? this.#limits.patienceMs : OWN_PATIENCE_MS;
+    const { ownPatienceMs = OWN_PATIENCE_MS } = this.#limits;
+    const patienceMs = isFull ? this.#limits.patienceMs : ownPatienceMs;
     for (const [holder, ms] of this.#holders) {
       const isInTheWay = isFull || this.#waiting.has(holder.user);
       if (!isInTheWay || !holder.isWaitingForClient()) continue;
