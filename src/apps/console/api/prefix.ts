@@ -295,7 +295,7 @@ export function boundedReader({ client, context }: JobRequest, command: string):
   const refusal = new Problem(413, `the range has more than ${bound}: use quordctl ${command}`);
   let bytesLeft = READ_MAX.bytes;
   return async (asked) => {
-    const request = { ...asked, limit: READ_MAX.keysPerCall };
+    const request = { ...asked, limit: Math.min(asked.limit || Infinity, READ_MAX.keysPerCall) };
     const page = await client
       .call(kv.range, request, { ...context, receiveBytesMax: bytesLeft })
       .catch((error: unknown) => {

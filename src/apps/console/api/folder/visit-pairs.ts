@@ -4,7 +4,8 @@ import type { Read } from "../../../../client/history/index.ts";
 import type { FolderDifference } from "../../../../client/transfer/index.ts";
 import type { api } from "../../../../wire/proto/index.ts";
 
-const PAGE_KEYS = 250;
+/** A read can limit keys but not bytes, so the size of each page sets the keys of the next one. */
+const PAGE = { keysMax: 250, bytes: 2 * 1024 * 1024 };
 
 export interface Folders {
   readonly from: Uint8Array;
@@ -42,6 +43,11 @@ async function* namedPairs(
   read: Read,
   folder: Uint8Array,
 ): AsyncGenerator<{ name: Uint8Array; pair: api.KeyValue }, undefined> {
-  for await (const page of pagesOf(prefixRange(folder), { pageSize: PAGE_KEYS }, read))
+  let limit = PAGE.keysMax;
+  const readPage: Read = (rest) => read({ ...rest, limit });
+  for await (const page of pagesOf(prefixRange(folder), { pageSize: PAGE.keysMax }, readPage)) {
+    const bytes = page.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+    limit = Math.min(Math.ceil((page.length * PAGE.bytes) / bytes), PAGE.keysMax);
     for (const pair of page) yield { name: pair.key.subarray(folder.length), pair };
+  }
 }
