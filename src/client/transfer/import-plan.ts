@@ -56,7 +56,10 @@ export async function planImport(
 ): Promise<Plan> {
   const range = pruned === undefined ? spanOf(wanted) : prefixRange(pruned);
   if (range === undefined) return NOTHING;
-  const { revision, pairs } = await list(read, range, seen);
+  // Many other keys can lie between those of a short file. They matter only for pruning.
+  const keys = new Set(wanted.map(({ key }) => bytesToKey(key)));
+  const matters = ({ key }: Pair): boolean => pruned !== undefined || keys.has(bytesToKey(key));
+  const { revision, pairs } = await list(read, range, seen, matters);
   const others = new Map(pairs.map((pair) => [bytesToKey(pair.key), pair]));
   const puts: KeyChange[] = [];
   const unchanged: Uint8Array[] = [];

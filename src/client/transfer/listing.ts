@@ -10,8 +10,16 @@ export interface Listing {
   readonly pairs: readonly api.KeyValue[];
 }
 
-/** All pairs of a range, read in pages at one revision: by default the latest. */
-export async function list(read: Read, range: KeyRange, wanted = 0): Promise<Listing> {
+/**
+ * The pairs of a range, read in pages at one revision: by default the latest. With `keeps`, only
+ * the pairs that it accepts are held in memory.
+ */
+export async function list(
+  read: Read,
+  range: KeyRange,
+  wanted = 0,
+  keeps = (_pair: api.KeyValue): boolean => true,
+): Promise<Listing> {
   let revision = wanted;
   const pages = pagesOf(range, { pageSize: PAGE_KEYS }, async (rest) => {
     const page = await read({ ...rest, revision });
@@ -19,7 +27,7 @@ export async function list(read: Read, range: KeyRange, wanted = 0): Promise<Lis
     return page;
   });
   const pairs: api.KeyValue[] = [];
-  for await (const page of pages) pairs.push(...page);
+  for await (const page of pages) pairs.push(...page.filter(keeps));
   return { revision, pairs };
 }
 
