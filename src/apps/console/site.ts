@@ -51,12 +51,13 @@ export class ConsoleSite {
   readonly #page: Page;
   readonly #about = new About();
   readonly #lanes = newLanes();
-  readonly #jobs = new JobRunner();
+  readonly #jobs: JobRunner;
 
   constructor(options: SiteOptions) {
     this.#options = options;
     this.#basePath = options.external?.pathname ?? "/";
     this.#page = new Page(options.readPageFile, this.#basePath);
+    this.#jobs = new JobRunner(options.authenticator);
   }
 
   serve(exchange: Http1Exchange): void {

@@ -16,15 +16,17 @@ import { ConsoleProcess } from "./process.ts";
 const MIB = 1024 * 1024;
 const PREVIEW = "POST /api/import/preview?prefix=shop/&name=";
 const LARGE_KEYS = 12;
+const MANY_KEYS = { count: 190_000, perTxn: 10_000 };
 
 let member: Member;
 
 before(async () => {
-  member = await startMember("quord", { flags: ["--bcrypt-cost=4"] });
+  member = await startMember("quord", { flags: ["--bcrypt-cost=4", "--max-txn-ops=10000"] });
   const client: Client = connect({ endpoints: [member.endpoint], timeoutMs: 60_000 });
   for (let at = 0; at < 40; at++) await eventually(() => client.put(`mixed/a${at}`, "1"));
   for (let at = 0; at < LARGE_KEYS; at++) await client.put(`mixed/z${at}`, "x".repeat(MIB));
   await client.close();
+  await putManyKeys();
   for (const command of [
     ...["root", "ann", "guest"].map((name) => `user add ${name}:secret`),
     "user grant-role root root",
@@ -42,6 +44,20 @@ before(async () => {
 });
 
 after(() => member.stop());
+
+async function putManyKeys(): Promise<void> {
+  const base64 = (text: string): string => Buffer.from(text).toString("base64");
+  const gateway = new Caller(`http://${member.endpoint}`);
+  for (let first = 0; first < MANY_KEYS.count; first += MANY_KEYS.perTxn) {
+    const success = Array.from({ length: MANY_KEYS.perTxn }, (_, at) => ({
+      requestPut: { key: base64(`many/K${first + at}`), value: base64("v".repeat(100)) },
+    }));
+    assert.equal(
+      await gateway.status("POST /v3/kv/txn", { body: JSON.stringify({ success }) }),
+      200,
+    );
+  }
+}
 
 /** A new console, whose peak of memory is checked at the end of the test. */
 async function opened(t: TestContext) {
@@ -146,4 +162,25 @@ test("watches keep no place, and stalled uploads lose theirs to other users", as
   );
   await Promise.all(stalled);
   assert.equal(await root.status("GET /v1/keys/mixed/a0"), 200);
+});
+
+test("a short file is imported into a folder with many keys between its own", async (t) => {
+  const { root } = await opened(t);
+  const [query, body] = ["prefix=many/&name=a.env", "A=1\nZ=1"];
+  const preview = await root.ask(`POST /api/import/preview?${query}`, { body });
+  assert.equal(preview.status, 200, preview.text);
+  const { seen } = JSON.parse(preview.text);
+  assert.equal(await root.status(`POST /api/import?${query}&seen=${seen}`, { body }), 200);
+  assert.equal((await root.ask("GET /v1/keys/many/Z")).text, "1");
+});
+
+test("a local console is not held to the memory of the Helm chart", async (t) => {
+  const flags = [`--endpoints=${member.endpoint}`, "--listen=127.0.0.1:0", "--user=root:secret"];
+  const running = await ConsoleProcess.start(flags);
+  t.after(() => running.stop());
+  const operator = await Caller.of(await running.link());
+  const body = lines(100_000, (at) => `K${at}=${at}`);
+  const preview = await operator.ask("POST /api/import/preview?prefix=many/&name=a.env", { body });
+  assert.equal(preview.status, 200, preview.text);
+  assert.equal(JSON.parse(preview.text).counts.changed, 100_000);
 });

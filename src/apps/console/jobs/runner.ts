@@ -22,7 +22,8 @@ import { type Job, JobTooCostly } from "../api/request.ts";
 import type { Call, CallResult, FromThread } from "./protocol.ts";
 
 const MIB = 1024 * 1024;
-const LIMITS = {
+/** A team's console has to fit into the 256 MiB of the Helm chart. */
+const TEAM_LIMITS = {
   /** A job is ended when the process has grown by this much since the console was opened. */
   growthBytes: 176 * MIB,
   /**
@@ -35,29 +36,33 @@ const LIMITS = {
   callsMs: 15_000,
   /** A job that still computes after this time is ended. */
   totalMs: 30_000,
+  /**
+   * V8's own limit leaves out buffers, and ends the whole process if a single large string exceeds
+   * it. So the thread never reaches that limit, which only makes V8 collect garbage more often.
+   */
+  heapMiB: 256,
+};
+/** One operator's console has room for an import into the largest folder that a job may read. */
+const LOCAL_LIMITS = {
+  ...TEAM_LIMITS,
+  growthBytes: 1024 * MIB,
+  startBytes: 512 * MIB,
+  heapMiB: 1536,
 };
 /** The interval at which the memory of the process is read. */
 const SAMPLE_MS = 4;
 const WAITING_SAMPLE_MS = 100;
-/**
- * V8's own limit leaves out buffers, and ends the whole process if a single large string exceeds
- * it. So the thread never reaches that limit, which only makes V8 collect garbage more often.
- */
-const RESOURCE_LIMITS = {
-  maxOldGenerationSizeMb: 256,
-  maxYoungGenerationSizeMb: 6,
-  codeRangeSizeMb: 64,
-};
+const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 6, codeRangeSizeMb: 64 };
 
 /** Runs one job at a time, each in a new thread, so that no job leaves garbage behind. */
 export class JobRunner {
-  readonly #limits: typeof LIMITS;
+  readonly #limits: typeof TEAM_LIMITS;
   readonly #queue = new SerialQueue();
   readonly #restingBytes = process.memoryUsage.rss();
   #lastEndMs = -Infinity;
 
-  constructor(limits: Partial<typeof LIMITS> = {}) {
-    this.#limits = { ...LIMITS, ...limits };
+  constructor({ isTeam }: { readonly isTeam: boolean }) {
+    this.#limits = isTeam ? TEAM_LIMITS : LOCAL_LIMITS;
   }
 
   /**
@@ -68,7 +73,7 @@ export class JobRunner {
     return this.#queue.run(async () => {
       await this.#awaitRelease(signal);
       if (signal.aborted) throw canceled();
-      const thread = startThread(job);
+      const thread = startThread(job, this.#limits.heapMiB);
       const timers: Timer[] = [];
       try {
         return await this.#follow(thread, client, signal, timers);
@@ -138,7 +143,7 @@ function tooCostly(resource: string, { mayHaveWritten }: { mayHaveWritten: boole
 }
 
 /** The thread's code is an asset of the executable, or a file beside this source or its bundle. */
-function startThread(job: Job): Worker {
+function startThread(job: Job, heapMiB: number): Worker {
   const code = isSea()
     ? getAsset("console-thread.cjs", "utf8")
     : join(import.meta.dirname, `console-thread${extname(import.meta.filename)}`);
@@ -147,6 +152,6 @@ function startThread(job: Job): Worker {
     execArgv: [],
     name: "console",
     workerData: job,
-    resourceLimits: RESOURCE_LIMITS,
+    resourceLimits: { ...RESOURCE_LIMITS, maxOldGenerationSizeMb: heapMiB },
   });
 }

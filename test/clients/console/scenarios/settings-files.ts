@@ -51,7 +51,8 @@ export const browserScenarios: Scenarios = {
   "the page parses and writes files that are too costly for the console": async (scenario) => {
     const { page, goto, client } = scenario;
     const dialog = page.getByRole("dialog");
-    const text = `b: {c: ~}\na: 上海\nlist:\n${"- 1\n".repeat(400_000)}`;
+    // No console parses a file of more than a million lines.
+    const text = `b: {c: ~}\na: 上海\nlist:\n${"- 1\n".repeat(400_000)}${"\n".repeat(600_000)}`;
     const file = { name: "a.yaml", mimeType: "text/plain", buffer: Buffer.from(text) };
     page.setDefaultTimeout(120_000);
     await goto("/keys?prefix=costly/");
