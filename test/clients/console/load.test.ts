@@ -174,6 +174,22 @@ test("a short file is imported into a folder with many keys between its own", as
   assert.equal((await root.ask("GET /v1/keys/many/Z")).text, "1");
 });
 
+test("a team's console without a memory limit compares a large file that the page has parsed", async (t) => {
+  const listen = `127.0.0.1:${await freePort()}`;
+  const flags = [`--listen=${listen}`, "--external-url=https://ops.example/"];
+  const running = await ConsoleProcess.start([`--endpoints=${member.endpoint}`, ...flags]);
+  t.after(() => running.stop());
+  const root = await new Caller(`http://${listen}`).as({ name: "root", password: "secret" });
+  const names = Array.from({ length: 150_000 }, (_, at) => `K${at}`).toSorted();
+  const body = names
+    .map((name) => `${String.fromCharCode(name.length)}\0\0\0\x01\0\0\0${name}1`)
+    .join("");
+  const path = "POST /api/import/preview?prefix=many/&format=entries";
+  const preview = await root.ask(path, { body });
+  assert.equal(preview.status, 200, preview.text);
+  assert.equal(JSON.parse(preview.text).counts.changed, names.length);
+});
+
 test("a local console is not held to the memory of the Helm chart", async (t) => {
   const flags = [`--endpoints=${member.endpoint}`, "--listen=127.0.0.1:0", "--user=root:secret"];
   const running = await ConsoleProcess.start(flags);

@@ -18,6 +18,7 @@ import {
   type Unary,
 } from "../../../client/core/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
+import { cgroupLimitBytes } from "../../../server/process/index.ts";
 import { type Job, JobTooCostly } from "../api/request.ts";
 import type { Call, CallResult, FromThread } from "./protocol.ts";
 
@@ -49,14 +50,24 @@ const LOCAL_LIMITS = {
   startBytes: 512 * MIB,
   heapMiB: 1536,
 };
+/** What a console needs beside its job. */
+const RESTING_BYTES = 80 * MIB;
 /** The interval at which the memory of the process is read. */
 const SAMPLE_MS = 4;
 const WAITING_SAMPLE_MS = 100;
 const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 6, codeRangeSizeMb: 64 };
 
+type Limits = typeof TEAM_LIMITS;
+
+interface Running {
+  readonly client: Client;
+  readonly signal: AbortSignal;
+  readonly limits: Limits;
+}
+
 /** Runs one job at a time, each in a new thread, so that no job leaves garbage behind. */
 export class JobRunner {
-  readonly #limits: typeof TEAM_LIMITS;
+  readonly #limits: Limits;
   readonly #queue = new SerialQueue();
   readonly #restingBytes = process.memoryUsage.rss();
   #lastEndMs = -Infinity;
@@ -73,10 +84,11 @@ export class JobRunner {
     return this.#queue.run(async () => {
       await this.#awaitRelease(signal);
       if (signal.aborted) throw canceled();
-      const thread = startThread(job, this.#limits.heapMiB);
+      const limits = isParsedByPage(job) ? lastResortLimits(this.#limits) : this.#limits;
+      const thread = startThread(job, limits.heapMiB);
       const timers: Timer[] = [];
       try {
-        return await this.#follow(thread, client, signal, timers);
+        return await this.#follow(thread, { client, signal, limits }, timers);
       } finally {
         for (const timer of timers) timer.stop();
         await thread.terminate();
@@ -95,9 +107,9 @@ export class JobRunner {
     while (this.#grownBytes > startBytes && !isDue()) await sleep(WAITING_SAMPLE_MS);
   }
 
-  #follow(thread: Worker, client: Client, signal: AbortSignal, timers: Timer[]) {
+  #follow(thread: Worker, { client, signal, limits }: Running, timers: Timer[]) {
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
-    const { growthBytes, callsMs, totalMs } = this.#limits;
+    const { growthBytes, callsMs, totalMs } = limits;
     let context: CallContext | undefined;
     let mayHaveWritten = false;
     const stop = (resource: string): void => reject(tooCostly(resource, { mayHaveWritten }));
@@ -122,6 +134,20 @@ export class JobRunner {
     // A thread that is being ended can still send a call, which must not write after the refusal.
     return promise.finally(() => thread.off("message", take));
   }
+}
+
+function isParsedByPage({ rawQuery }: Job): boolean {
+  return new URLSearchParams(rawQuery).get("format") === "entries";
+}
+
+/**
+ * The page can take over no more of an import that it has parsed already. Such a job may therefore
+ * use the memory that the system gives the console, up to that of a local console.
+ */
+function lastResortLimits(usual: Limits): Limits {
+  const roomBytes = cgroupLimitBytes() - RESTING_BYTES;
+  if (roomBytes <= usual.growthBytes) return usual;
+  return { ...LOCAL_LIMITS, growthBytes: Math.min(roomBytes, LOCAL_LIMITS.growthBytes) };
 }
 
 async function relay(call: Call, client: Client, context: CallContext): Promise<CallResult> {

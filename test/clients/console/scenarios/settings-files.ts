@@ -68,6 +68,22 @@ export const browserScenarios: Scenarios = {
     assert.equal((await client.get("costly/list"))!.bytes.length, 800_001);
     await client.delete("costly/list");
 
+    const kvs = [{ key: btoa("costly/dumped"), value: btoa("yes") }];
+    const dump =
+      JSON.stringify({ header: { revision: 1 }, kvs, count: 1 }) + "\n".repeat(1_000_001);
+    await page
+      .getByRole("button", { name: /^Import/ })
+      .first()
+      .click();
+    await dialog
+      .getByLabel("File", { exact: true })
+      .setInputFiles({ ...file, name: "dump.json", buffer: Buffer.from(dump) });
+    await dialog.getByRole("combobox", { name: /^Format/ }).selectOption("etcd");
+    await dialog.getByRole("button", { name: "Import 1 change" }).click();
+    await dialog.waitFor({ state: "detached" });
+    assert.equal(`${Buffer.from((await client.get("costly/dumped"))!.bytes)}`, "yes");
+    await client.delete("costly/dumped");
+
     // The console gives up only at very many keys, so its refusal is played here.
     const json = { status: 413, tooCostly: { folder: { key: "costly/" } } };
     await page.route("**/api/export?*", (route) =>

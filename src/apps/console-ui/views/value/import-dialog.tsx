@@ -143,8 +143,8 @@ async function previewFile(
   try {
     return await ask({ params, body: file });
   } catch (error) {
-    const { options } = tooCostlyOf(error);
-    const list = (await import("./costly/large-files.ts")).entryListOf(file, options);
+    const tooCostly = tooCostlyOf(error);
+    const list = (await import("./costly/large-files.ts")).entryListOf(file, tooCostly);
     if (list === undefined) throw error;
     const preview = await ask({ params: { ...params, format: "entries" }, body: list.body });
     return { ...preview, warnings: [...list.warnings, ...preview.warnings] };

@@ -4,16 +4,23 @@
  */
 import { concatBytes } from "../../../../../common/base/index.ts";
 import {
+  type Dump,
   type Entry,
-  type ImportOptions,
   type KeyFileFormat,
   writeKeyFile,
 } from "../../../../../wire/key-files/index.ts";
 import { quarkusExportWarning, writeProperties } from "../../../../../wire/properties/index.ts";
 import { readSettingsFile } from "../../../../../wire/settings-files/index.ts";
-import type { ExportAnswer } from "../../../../console/api/value-types.ts";
+import type { ExportAnswer, TooCostly } from "../../../../console/api/value-types.ts";
 import { getJson } from "../../../shell/api.ts";
-import { href, type KeyJson, keyOf, type PairJson, valueOf } from "../../../shell/bytes.ts";
+import {
+  href,
+  type KeyJson,
+  keyOf,
+  type PairJson,
+  startsWith,
+  valueOf,
+} from "../../../shell/bytes.ts";
 
 interface KeysPage {
   readonly revision: number;
@@ -23,22 +30,30 @@ interface KeysPage {
 
 /**
  * Parses a file into the body for `format=entries`, which `console/api/entry-list.ts` describes.
- * Undefined for a dump, whose keys and not whose text are what is too costly.
+ * Undefined for a dump that is incomplete, or has keys outside the folder.
  */
 export function entryListOf(
   file: Uint8Array,
-  options: ImportOptions,
+  { options, folder }: TooCostly,
 ): { body: Uint8Array; warnings: string[] } | undefined {
   const warnings: string[] = [];
   const { entries, dump } = readSettingsFile(file, options, (warning) => warnings.push(warning));
-  if (dump !== undefined) return undefined;
-  const parts = entries.flatMap(({ name, value }) => {
+  const named = dump === undefined ? entries : entriesBelow(keyOf(folder), dump);
+  if (named === undefined) return undefined;
+  const parts = named.flatMap(({ name, value }) => {
     const head = new DataView(new ArrayBuffer(8));
     head.setUint32(0, name.length, true);
     head.setUint32(4, value.length, true);
     return [new Uint8Array(head.buffer), name, value];
   });
   return { body: concatBytes(parts), warnings };
+}
+
+function entriesBelow(folder: Uint8Array, dump: Dump): Entry[] | undefined {
+  const { entries, lacksKeys, lacksValues } = dump;
+  if (lacksKeys || lacksValues || !entries.every(({ name }) => startsWith(name, folder)))
+    return undefined;
+  return entries.map(({ name, value }) => ({ name: name.subarray(folder.length), value }));
 }
 
 /** Does what `GET /api/export` does, with the keys read in pages. */
