@@ -4,6 +4,7 @@ import type { Namespace } from "./node.ts";
 
 /** No device has this MAC address, so packets that are sent to it are dropped silently. */
 const NOBODY = "02:00:00:00:00:01";
+const BRIDGE_MAC = "02:00:00:00:00:02";
 
 function ip(...args: string[]): boolean {
   return spawnSync("ip", args, { stdio: "ignore" }).status === 0;
@@ -71,7 +72,8 @@ export class Network {
     const network = new Network(id, names, bridge, namespaces);
     process.once("exit", network.close);
     must("addr", "add", `10.213.${third}.254/24`, "dev", bridge);
-    must("link", "set", bridge, "up");
+    // Without an address of its own, a bridge takes that of a port, and changes it with its ports.
+    must("link", "set", bridge, "address", BRIDGE_MAC, "up");
     for (const [i, name] of names.entries()) {
       const outside = network.portOf(i);
       must("netns", "add", name);

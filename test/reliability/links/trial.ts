@@ -60,7 +60,8 @@ export async function measure(
   }
   const figures = { seconds: seconds(), sentRatio: sentRatio() };
   await clients.stop();
-  const problems = [...new Set(clients.failures)].map((error) => `a client got: ${error}`);
+  const { failures } = clients;
+  const problems = failures.length > 0 ? [`${failures.length} calls failed: ${failures[0]}`] : [];
   if (!isLevel) problems.push(`it has not caught up after ${Math.round(secondsMax)} s`);
   if (figures.sentRatio > SENT_RATIO_MAX) {
     problems.push(`it was sent ${figures.sentRatio.toFixed(2)} times the bytes that it needs`);
