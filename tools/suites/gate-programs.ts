@@ -18,7 +18,17 @@ import { INTEGRATION_PACKAGES } from "../interop/integration/adaptation.ts";
 import { needPackages } from "../release/system.ts";
 
 const PEERS = ["etcd", "etcdctl", "etcdutl", "etcd-3.6", "etcd-3.5", "bbolt", "robustness.test"];
-const PROGRAMS = ["curl", "ip", "jq", "mvn", "nft", "prometheus", "strace"] as const;
+const PROGRAMS = [
+  "curl",
+  "ip",
+  "jq",
+  "mvn",
+  "nft",
+  "prometheus",
+  "strace",
+  "vde_switch",
+  "wirefilter",
+] as const;
 
 for (const name of [...PEERS, ...Object.keys(INTEGRATION_PACKAGES)]) needPeer(name);
 for (const name of PROGRAMS) needProgram(name);

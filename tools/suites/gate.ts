@@ -42,6 +42,7 @@ const REAL: readonly string[] = [
   "rollout",
   "failover --quick",
   "cuts --any-speed",
+  "links --programs quord --mbit 20",
   `releases --release ${RELEASES.at(-1)} --no-memory-limit`,
   "move",
   "mixed --any-speed",
