@@ -385,8 +385,9 @@ function probing(later: Uint8Array): {
 test("with repeatsProbesEmpty, a member that lacks little gets each later entry once", () => {
   const { it, sentAfter } = probing(bytes("later"));
   const answer = { type: MESSAGE_TYPE.heartbeatResp };
-  assert.deepEqual(sentAfter(answer), [[2, 3], [1]]);
-  assert.deepEqual(sentAfter(answer), [[3], [1]]);
+  // The empty probe goes first, because a transport may drop it behind entries.
+  assert.deepEqual(sentAfter(answer), [[1], [2, 3]]);
+  assert.deepEqual(sentAfter(answer), [[1], [3]]);
   assert.deepEqual(sentAfter({ index: 2, reject: true, rejectHint: 1 }), []);
   it.node.propose([new Uint8Array(64 * 1024)]);
   settle(it);

@@ -50,9 +50,10 @@ export function repeatProbe(raft: Raft, to: bigint, progress: Progress): void {
   const index = progress.next - 1;
   const logTerm = raft.log.term(index);
   if (logTerm === undefined) return void maybeSendSnapshot(raft, to, progress);
-  extendProbe(raft, to, progress);
   const commit = raft.log.committed;
   raft.send(message({ type: MESSAGE_TYPE.app, to, index, logTerm, commit }));
+  // The extension comes second: without a stream, the transport drops an append behind entries.
+  extendProbe(raft, to, progress);
 }
 
 /**
