@@ -78,6 +78,8 @@ export const browserScenarios: Scenarios = {
     await dialog
       .getByLabel("File", { exact: true })
       .setInputFiles({ ...file, name: "dump.json", buffer: Buffer.from(dump) });
+    await dialog.getByRole("combobox", { name: /^Format/ }).selectOption("json");
+    await dialog.getByText("the file has too many lines").waitFor();
     await dialog.getByRole("combobox", { name: /^Format/ }).selectOption("etcd");
     await dialog.getByRole("button", { name: "Import 1 change" }).click();
     await dialog.waitFor({ state: "detached" });

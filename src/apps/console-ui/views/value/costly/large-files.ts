@@ -7,6 +7,7 @@ import {
   type Dump,
   type Entry,
   type KeyFileFormat,
+  likenessToDump,
   writeKeyFile,
 } from "../../../../../wire/key-files/index.ts";
 import { quarkusExportWarning, writeProperties } from "../../../../../wire/properties/index.ts";
@@ -30,12 +31,15 @@ interface KeysPage {
 
 /**
  * Parses a file into the body for `format=entries`, which `console/api/entry-list.ts` describes.
- * Undefined for a dump that is incomplete, or has keys outside the folder.
+ * Undefined for a dump that is incomplete, has keys outside the folder, or has the wrong format.
  */
 export function entryListOf(
   file: Uint8Array,
   { options, folder }: TooCostly,
 ): { body: Uint8Array; warnings: string[] } | undefined {
+  // Read as settings, a dump would become keys named `header/…` and `kvs`.
+  const isForced = options.format === "json" || options.format === "yaml";
+  if (isForced && likenessToDump(file)?.isCertain) return undefined;
   const warnings: string[] = [];
   const { entries, dump } = readSettingsFile(file, options, (warning) => warnings.push(warning));
   const named = dump === undefined ? entries : entriesBelow(keyOf(folder), dump);
