@@ -68,9 +68,9 @@ export const browserScenarios: Scenarios = {
     assert.equal((await client.get("costly/list"))!.bytes.length, 800_001);
     await client.delete("costly/list");
 
-    const kvs = [{ key: btoa("costly/dumped"), value: btoa("yes") }];
-    const dump =
-      JSON.stringify({ header: { revision: 1 }, kvs, count: 1 }) + "\n".repeat(1_000_001);
+    const kvs = [{ key: btoa("costly/dumped"), value: btoa("yes"), mod_revision: 1 }];
+    const header = { cluster_id: 1, member_id: 1, revision: 1, raft_term: 1 };
+    const dump = JSON.stringify({ header, kvs, count: 1 }) + "\n".repeat(1_000_001);
     await page
       .getByRole("button", { name: /^Import/ })
       .first()
