@@ -394,6 +394,17 @@ test("with repeatsProbesEmpty, a member that lacks little gets each later entry 
   assert.deepEqual(sentAfter(answer), [[1]]);
 });
 
+test("with repeatsProbesEmpty, a probe after a lost append is not extended", () => {
+  const { it, sentAfter } = probing(bytes("later"));
+  assert.deepEqual(sentAfter({ index: 2 }), [[2, 3]]);
+  it.node.reportUnreachable(2n);
+  const answer = { type: MESSAGE_TYPE.heartbeatResp };
+  assert.deepEqual(sentAfter(answer), [[2, 3]]);
+  it.node.propose([bytes("last")]);
+  settle(it);
+  assert.deepEqual(sentAfter(answer), [[2]]);
+});
+
 /** The leader of `probing`, which has repeated the probe for a member that lacks much. */
 function repeating(): ReturnType<typeof probing> {
   const { it, sentAfter } = probing(new Uint8Array(65 * 1024));

@@ -60,11 +60,14 @@ export function repeatProbe(raft: Raft, to: bigint, progress: Progress): void {
  * Sends the entries after an unanswered probe, and the commit index, if the member lacks little.
  * A member answers a probe only after a write to its disk, but applies entries before that. So a
  * member with a slow disk can answer its clients right after an election.
+ *
+ * A member that has acknowledged entries in this term gets no extension. Its probe follows a loss,
+ * and without a stream, a useless extension would make the transport drop the entries again.
  */
 function extendProbe(raft: Raft, to: bigint, progress: Progress): void {
   const { log } = raft;
   const { next, probeEnd: index } = progress;
-  if (index < next) return;
+  if (index < next || progress.match > 0) return;
   const lacking = log.entries(next, EXTENDED_PROBE_BYTES_MAX)!;
   if (lacking.at(-1)!.index < log.lastIndex || payloadBytes(lacking) > EXTENDED_PROBE_BYTES_MAX) {
     progress.probeEnd = 0;
