@@ -21,6 +21,8 @@ export const KNOWN_FAILURES: ReadonlyMap<string, number> = new Map([
   // What the driver's own client says about connections.
   ["14 Connection dropped", 8],
   ["14 Stream refused by server", 2],
+  // The same refusal while the request is being written. Members of etcd give it on a busy machine.
+  ["14 Write error: Stream closed with error code NGHTTP2_REFUSED_STREAM", 0],
   ["14 read ECONNRESET", 4],
   [`${REFUSED}. Resolution note: `, 8],
   ["watch: 14 Connection dropped", 8],
