@@ -60,7 +60,8 @@ export class StreamWriter {
   #buffer = this.#out.bytes;
   /** Whether the last chunk was made in `#buffer`, so that the socket may still need its bytes. */
   #isBufferLent = false;
-  #messages = 0;
+  /** Whether the current chunk has a message, and not only heartbeats. */
+  #hasChunkMessages = false;
   /** The rest of a chunk that the socket has not taken yet. */
   #rest: Uint8Array | undefined;
   #blockedSince: number | undefined;
@@ -88,7 +89,7 @@ export class StreamWriter {
     this.#reclaimBuffer();
     this.#makeSpaceFor(m);
     this.#encoder.encode(this.#out, m);
-    this.#messages++;
+    this.#hasChunkMessages = true;
     if (this.#out.length >= CHUNK_BYTES) this.flush();
     return true;
   }
@@ -97,7 +98,7 @@ export class StreamWriter {
     const out = this.#out;
     if (this.#blockedSince !== undefined || out.length === CHUNK_HEAD_BYTES) return;
     this.#rest = this.#closeChunk();
-    this.#messages = 0;
+    this.#hasChunkMessages = false;
     this.#events.sent(this.#rest.length);
     this.#pump();
     this.#isBufferLent = out.bytes === this.#buffer;
@@ -143,7 +144,7 @@ export class StreamWriter {
 
   /** Whether some messages were not sent completely. */
   get hasMessages(): boolean {
-    return this.#messages > 0 || this.#rest !== undefined;
+    return this.#hasChunkMessages || this.#rest !== undefined;
   }
 
   #isFull(): boolean {
