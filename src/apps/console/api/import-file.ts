@@ -1,17 +1,15 @@
 /** Reads the file of an import, with the options that `quordctl import` has as flags. */
-import { bytesToAnyText, EMPTY_BYTES, equalBytes } from "../../../common/base/index.ts";
-import { Problem, type Query, shown } from "../../../server/http-api/index.ts";
+import { bytesToAnyText, EMPTY_BYTES } from "../../../common/base/index.ts";
+import type { Query } from "../../../server/http-api/index.ts";
 import {
   CONTINUATION_CHOICES,
-  type Dump,
   type Entry,
   IMPORT_FORMATS,
   type ImportOptions,
-  likenessToDump,
   REPEATED_CHOICES,
   type Warn,
 } from "../../../wire/key-files/index.ts";
-import { readSettingsFile } from "../../../wire/settings-files/index.ts";
+import { readForFolder } from "../../../wire/settings-files/index.ts";
 import { readEntryList } from "./entry-list.ts";
 import type { JobRequest } from "./request.ts";
 
@@ -34,12 +32,7 @@ export function entriesIn(
   warn: Warn,
 ): readonly Entry[] {
   if (query.is("format", "entries")) return readEntryList(bytes);
-  const options = optionsIn(query);
-  // Read as settings, a dump would become keys named `header/…` and `kvs`.
-  if ((options.format === "json" || options.format === "yaml") && likenessToDump(bytes)?.isCertain)
-    throw new Problem(400, "the file is a dump of etcd or Consul: choose that format");
-  const { entries, dump } = readSettingsFile(bytes, options, warn);
-  return dump ? entriesBelow(folder, dump) : entries;
+  return readForFolder(bytes, { options: optionsIn(query), folder }, warn);
 }
 
 export function optionsIn(query: Query): ImportOptions {
@@ -57,19 +50,4 @@ export function optionsIn(query: Query): ImportOptions {
     hasInlineComments: isSet("inline-comments"),
     skipsDirectives: isSet("skip-directives"),
   };
-}
-
-/** A dump has whole keys. They keep their names, so all of them must be in the open folder. */
-function entriesBelow(folder: Uint8Array, { entries, lacksKeys, lacksValues }: Dump): Entry[] {
-  if (lacksKeys || lacksValues)
-    throw new Problem(400, "the dump lacks keys or values: use quordctl import --incomplete");
-  return entries.map(({ name, value }) => {
-    if (equalBytes(name.subarray(0, folder.length), folder))
-      return { name: name.subarray(folder.length), value };
-    throw new Problem(
-      400,
-      `the dump's key ${shown(name)} is outside this folder: open a folder above it, ` +
-        "or rename the keys with quordctl import --strip-prefix",
-    );
-  });
 }

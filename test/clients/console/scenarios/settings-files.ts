@@ -79,7 +79,7 @@ export const browserScenarios: Scenarios = {
       .getByLabel("File", { exact: true })
       .setInputFiles({ ...file, name: "dump.json", buffer: Buffer.from(dump) });
     await dialog.getByRole("combobox", { name: /^Format/ }).selectOption("json");
-    await dialog.getByText("the file has too many lines").waitFor();
+    await dialog.getByText("the file is a dump of etcd or Consul").waitFor();
     await dialog.getByRole("combobox", { name: /^Format/ }).selectOption("etcd");
     await dialog.getByRole("button", { name: "Import 1 change" }).click();
     await dialog.waitFor({ state: "detached" });

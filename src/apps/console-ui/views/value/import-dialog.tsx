@@ -145,7 +145,6 @@ async function previewFile(
   } catch (error) {
     const tooCostly = tooCostlyOf(error);
     const list = (await import("./costly/large-files.ts")).entryListOf(file, tooCostly);
-    if (list === undefined) throw error;
     const preview = await ask({ params: { ...params, format: "entries" }, body: list.body });
     return { ...preview, warnings: [...list.warnings, ...preview.warnings] };
   }

@@ -4,24 +4,15 @@
  */
 import { concatBytes } from "../../../../../common/base/index.ts";
 import {
-  type Dump,
   type Entry,
   type KeyFileFormat,
-  likenessToDump,
   writeKeyFile,
 } from "../../../../../wire/key-files/index.ts";
 import { quarkusExportWarning, writeProperties } from "../../../../../wire/properties/index.ts";
-import { readSettingsFile } from "../../../../../wire/settings-files/index.ts";
+import { readForFolder } from "../../../../../wire/settings-files/index.ts";
 import type { ExportAnswer, TooCostly } from "../../../../console/api/value-types.ts";
 import { getJson } from "../../../shell/api.ts";
-import {
-  href,
-  type KeyJson,
-  keyOf,
-  type PairJson,
-  startsWith,
-  valueOf,
-} from "../../../shell/bytes.ts";
+import { href, type KeyJson, keyOf, type PairJson, valueOf } from "../../../shell/bytes.ts";
 
 interface KeysPage {
   readonly revision: number;
@@ -29,35 +20,21 @@ interface KeysPage {
   readonly next?: string;
 }
 
-/**
- * Parses a file into the body for `format=entries`, which `console/api/entry-list.ts` describes.
- * Undefined for a dump that is incomplete, has keys outside the folder, or has the wrong format.
- */
+/** Parses a file into the body for `format=entries`, which `console/api/entry-list.ts` describes. */
 export function entryListOf(
   file: Uint8Array,
   { options, folder }: TooCostly,
-): { body: Uint8Array; warnings: string[] } | undefined {
-  // Read as settings, a dump would become keys named `header/…` and `kvs`.
-  const isForced = options.format === "json" || options.format === "yaml";
-  if (isForced && likenessToDump(file)?.isCertain) return undefined;
+): { body: Uint8Array; warnings: string[] } {
   const warnings: string[] = [];
-  const { entries, dump } = readSettingsFile(file, options, (warning) => warnings.push(warning));
-  const named = dump === undefined ? entries : entriesBelow(keyOf(folder), dump);
-  if (named === undefined) return undefined;
-  const parts = named.flatMap(({ name, value }) => {
+  const target = { options, folder: keyOf(folder) };
+  const entries = readForFolder(file, target, (warning) => warnings.push(warning));
+  const parts = entries.flatMap(({ name, value }) => {
     const head = new DataView(new ArrayBuffer(8));
     head.setUint32(0, name.length, true);
     head.setUint32(4, value.length, true);
     return [new Uint8Array(head.buffer), name, value];
   });
   return { body: concatBytes(parts), warnings };
-}
-
-function entriesBelow(folder: Uint8Array, dump: Dump): Entry[] | undefined {
-  const { entries, lacksKeys, lacksValues } = dump;
-  if (lacksKeys || lacksValues || !entries.every(({ name }) => startsWith(name, folder)))
-    return undefined;
-  return entries.map(({ name, value }) => ({ name: name.subarray(folder.length), value }));
 }
 
 /** Does what `GET /api/export` does, with the keys read in pages. */
