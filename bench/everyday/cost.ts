@@ -13,6 +13,7 @@ const FIGURES: Figures<Sample> = {
   "flushes for a write and member": (s) => perWrite(s, "flushes"),
   "KiB for a write and member": (s) => perWrite(s, "writtenKib"),
   "CPU time, ms/s": (s) => s.cpuMs / s.seconds,
+  "busiest event loop, ms/s": (s) => (s.isEtcd ? Number.NaN : s.busiestLoopMs / s.seconds),
   "waits for a core, ms/s": (s) => s.queuedMs / s.seconds,
   "wake-ups for a call, all threads": (s) => s.wakeUps / s.calls,
   "wake-ups for a call, event loops": (s) => (s.isEtcd ? Number.NaN : s.loopWakeUps / s.calls),

@@ -2,12 +2,9 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { needPeer } from "../../test/lib/binaries.ts";
-import type { Cluster } from "../../test/lib/cluster/cluster.ts";
 import { endWithUs } from "../../test/lib/processes.ts";
-import type { Latencies } from "../lib/traffic.ts";
 
-/** So many pods cause about one call a second. */
-const PODS_PER_RATE = 125;
+const PODS = 1000;
 /** A step that takes this much longer than planned counts as hung. */
 const OVERRUN_SECONDS_MAX = 900;
 
@@ -15,9 +12,9 @@ const OVERRUN_SECONDS_MAX = 900;
 type Repeat = { callers?: number } & ({ calls: number } | { seconds: number });
 
 export type Step =
-  /** Kubernetes' calls at their rate. Each minute has a list at 5 s, and a compaction at 40 s. */
+  /** An API server's mix of calls, at the driver's rate. Each minute has a compaction at 40 s. */
   | { kind: "traffic"; seconds: number }
-  /** The same calls without pauses, lists and compactions. */
+  /** The same calls without pauses and compactions. */
   | ({ kind: "mix" } & Repeat)
   /** Puts or linearizable gets of one key with 256 bytes, at the member with this index. */
   | ({ kind: "put" | "get"; member: number } & Repeat)
@@ -25,7 +22,10 @@ export type Step =
   | { kind: "forget" };
 
 /** `calls` includes the failed ones, and `writes` is the number of new revisions. */
-export type Outcome = Latencies & Record<"seconds" | "calls" | "writes", number>;
+export type Outcome = Record<
+  "medianMs" | "p99Ms" | "failedCalls" | "seconds" | "calls" | "writes",
+  number
+>;
 
 export interface Driver {
   /** Takes one step at a time. Rejects if an answer is wrong or an event is missing. */
@@ -33,10 +33,17 @@ export interface Driver {
   stop(): void;
 }
 
-/** `rate` is that of the step "traffic", in calls a second. The store grows with it. */
-export function startDriver(cluster: Cluster, rate: number): Driver {
-  const urls = cluster.nodes.map(({ endpoint }) => `http://${endpoint}`);
-  const args = [`--endpoints=${urls}`, `--count=${rate * PODS_PER_RATE}`, "steps"];
+export interface Target {
+  readonly urls: readonly string[];
+  /** Flags of the load for certificates. */
+  readonly flags?: readonly string[];
+  /** The members' logs, for the message of a failure. */
+  readonly logs?: () => string;
+}
+
+/** `rate` is that of the step "traffic", in calls a second. */
+export function startDriver({ urls, flags = [], logs }: Target, rate: number): Driver {
+  const args = [`--endpoints=${urls}`, ...flags, `--count=${PODS}`, `--rate=${rate}`, "steps"];
   const child = spawn(needPeer("objects"), args, { stdio: ["pipe", "pipe", "inherit"] });
   endWithUs(child);
   // The end of the output reports a load that has ended.
@@ -52,8 +59,8 @@ export function startDriver(cluster: Cluster, rate: number): Driver {
       const line = await lines.next();
       clearTimeout(timer);
       if (!line.done) return JSON.parse(line.value) as Outcome;
-      const advice = 'If there is no load "steps", run: npm run interop';
-      throw new Error(`the step "${step.kind}" has failed. ${advice}\n${cluster.logs()}`);
+      const advice = "If a flag is not defined, run: npm run interop -- objects";
+      throw new Error(`the step "${step.kind}" has failed. ${advice}\n${logs?.() ?? ""}`);
     },
   };
 }

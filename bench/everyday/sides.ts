@@ -38,7 +38,9 @@ export async function startSides(
     // The same calls then go to the leader on each side.
     await cluster.lead(cluster.nodes[0]!);
     say(`${name}: processes ${cluster.nodes.map(({ pid }) => pid).join(", ")}; the first leads`);
-    sides.push({ name, program, cluster, volumes, driver: startDriver(cluster, rate) });
+    const urls = cluster.nodes.map(({ endpoint }) => `http://${endpoint}`);
+    const driver = startDriver({ urls, logs: () => cluster.logs() }, rate);
+    sides.push({ name, program, cluster, volumes, driver });
   }
   return sides;
 }

@@ -1,6 +1,7 @@
 /** What the scheduler has counted for the threads of a cluster. Its times are exact to a nanosecond. */
 import { readdirSync, readFileSync } from "node:fs";
 import type { Cluster } from "../../test/lib/cluster/cluster.ts";
+import { eventLoopSecondsOf, growthOf } from "../lib/usage.ts";
 
 export interface ThreadWork {
   readonly cpuMs: number;
@@ -10,26 +11,32 @@ export interface ThreadWork {
   readonly wakeUps: number;
   /** Those of each process's first thread, which runs quord's event loop. */
   readonly loopWakeUps: number;
+  /** The CPU time of the first thread that has used the most. */
+  readonly busiestLoopMs: number;
 }
+
+type Counters = Omit<ThreadWork, "busiestLoopMs">;
 
 /** Returns a function that tells the work since this call, without that of threads that have ended. */
 export function countThreads(cluster: Cluster): () => ThreadWork {
   const before = threadsOf(cluster);
+  const loopSeconds = growthOf(cluster.nodes, eventLoopSecondsOf);
   return () => {
     const after = [...threadsOf(cluster)];
-    const growth = (name: keyof ThreadWork): number =>
+    const growth = (name: keyof Counters): number =>
       after.reduce((sum, [id, work]) => sum + work[name] - (before.get(id)?.[name] ?? 0), 0);
     return {
       cpuMs: growth("cpuMs"),
       queuedMs: growth("queuedMs"),
       wakeUps: growth("wakeUps"),
       loopWakeUps: growth("loopWakeUps"),
+      busiestLoopMs: 1000 * Math.max(...loopSeconds()),
     };
   };
 }
 
-function threadsOf({ nodes }: Cluster): Map<number, ThreadWork> {
-  const threads = new Map<number, ThreadWork>();
+function threadsOf({ nodes }: Cluster): Map<number, Counters> {
+  const threads = new Map<number, Counters>();
   for (const { pid } of nodes) {
     for (const id of readdirSync(`/proc/${pid}/task`).map(Number)) {
       const read = (file: string) => readFileSync(`/proc/${pid}/task/${id}/${file}`, "latin1");

@@ -17,7 +17,6 @@ import { parseArgs } from "node:util";
 import { type Kind, needPeer, ROOT, serverProgram } from "../../test/lib/binaries.ts";
 import { say } from "../../test/lib/cluster/command.ts";
 import { freshDir } from "../../test/lib/processes.ts";
-import { install, VERSIONS } from "../dns/servers.ts";
 import { MACHINE } from "../lib/report.ts";
 import { CHART_FILE, PAGES, publish, readResults, RESULTS_FILE } from "./pages/pages.ts";
 import type { PartName } from "./pages/sections.ts";
@@ -48,7 +47,7 @@ function refuse(why: string): never {
 function orderOf(text: string): Order {
   const name = NAMES.find((one) => one === text);
   if (name === undefined) refuse(`There is no part "${text}". The parts: ${NAMES.join(", ")}.`);
-  const rounds = Number(values.rounds ?? (values.quick ? 1 : (PARTS[name].rounds ?? ROUNDS)));
+  const rounds = Number(values.rounds ?? (values.quick ? 1 : ROUNDS));
   if (!Number.isInteger(rounds) || rounds < 1) refuse("--rounds must be a whole number above 0.");
   return { name, rounds, isQuick: values.quick };
 }
@@ -68,9 +67,8 @@ function copyOfPages(): string {
 
 /** Resolves with undefined if the part fails. Its process prints why. */
 async function measure(order: Order): Promise<Result | undefined> {
-  const { rival: name, namespace } = PARTS[order.name];
-  const rival = name && { name, version: name === "etcd" ? versionOf("etcd") : VERSIONS.consul };
-  const versions = { quordVersion: versionOf("quord"), ...(rival && { rival }) };
+  const { namespace } = PARTS[order.name];
+  const versions = { quordVersion: versionOf("quord"), etcdVersion: versionOf("etcd") };
   const date = new Date().toISOString().slice(0, 10);
   const timeout = order.rounds * ROUND_DEADLINE_MS;
   const within = namespace && {
@@ -87,8 +85,6 @@ async function measure(order: Order): Promise<Result | undefined> {
 
 async function measureAll(orders: readonly Order[], root: string): Promise<void> {
   for (const name of ["etcd", "etcdctl", "etcdutl", "benchmark", "objects"]) needPeer(name);
-  // A part in its own network cannot install anything.
-  if (orders.some(({ name }) => PARTS[name].rival === "Consul")) install("consul");
   const failed: PartName[] = [];
   for (const order of orders) {
     const result = await measure(order);

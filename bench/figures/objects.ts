@@ -1,5 +1,5 @@
 /**
- * A store as Kubernetes keeps it: objects in 200 namespaces, through Go's client.
+ * Objects in 200 namespaces, through Go's client.
  * `tools/interop/etcd/objects/loads.go` has the loads.
  */
 import { type Kind, needPeer } from "../../test/lib/binaries.ts";
@@ -37,10 +37,7 @@ export function objects(setup: Setup, loads: readonly LoadName[]): Measure {
           `${kind}, ${load}: exit code ${ran.code}\n${ran.stderr}\n${cluster.logs()}`,
         );
       }
-      // `calm` prints its slowest put in place of its duration.
-      const seconds = Number(ran.stdout);
-      const time = load === "calm" ? { longestPutMs: seconds * 1000 } : { seconds };
-      round[load] = { ...time, cpuSeconds: cpuSecondsOf(cluster) - before };
+      round[load] = { seconds: Number(ran.stdout), cpuSeconds: cpuSecondsOf(cluster) - before };
     }
     round.peak = { memoryMib: peakMibOf(cluster) };
     await cluster.stop();

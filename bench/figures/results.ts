@@ -6,16 +6,15 @@ import type { PartName } from "./pages/sections.ts";
 export type Values = Partial<Record<Metric, number>>;
 /** What one program did in one round, in the order of the loads. */
 export type Round = Partial<Record<LoadName, Values>>;
-/** The rival is the program that quord is compared with. */
+/** The rival is etcd. */
 export type Side = "quord" | "rival";
-export type RivalName = "etcd" | "Consul";
 
 /** The medians of one metric of one load, with three significant digits. */
 export interface Figure {
   readonly load: LoadName;
   readonly metric: Metric;
   readonly quord: number;
-  /** Absent if no rival ran the load. */
+  /** Absent if etcd did not run the load. */
   readonly rival?: number;
   /** The rounds of the two programs overlap, so the difference may be chance. */
   readonly isClose?: boolean;
@@ -23,7 +22,7 @@ export interface Figure {
 
 export interface Result {
   readonly quordVersion: string;
-  readonly rival?: { readonly name: RivalName; readonly version: string };
+  readonly etcdVersion: string;
   readonly processor: string;
   readonly cores: number;
   /** The day in UTC, as YYYY-MM-DD. */

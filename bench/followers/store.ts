@@ -48,7 +48,7 @@ export class Store {
     const pki = new Pki();
     // A proxy refuses a certificate with a common name.
     pki.issue("client", { subject: "/O=shop" });
-    const members = await startPods(kind, { pki, isLimited: false, replicas });
+    const members = await startPods(kind, { pki, replicas });
     const store = new Store(kind, pki, members);
     for (const member of members) {
       const client = store.#clientOf([member]);

@@ -1,4 +1,4 @@
-/** Three members as the Helm chart runs them: with TLS on both ports, and under a limit of CPU. */
+/** Three members as the Helm chart runs them: with TLS on both ports. */
 import { existsSync, mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Pki } from "../../test/lib/pki.ts";
@@ -7,12 +7,8 @@ import { freePort, freePortPair, freshDir, spawnMember } from "../../test/lib/pr
 const V1 = "/sys/fs/cgroup/cpu";
 const V2 = "/sys/fs/cgroup";
 
-/** A limit of 150m. */
-const LIMIT_CORES = 0.15;
 /** The kernel's default period for a limit of CPU. */
 const PERIOD_US = 100_000;
-/** The flag stands for the limit of memory that a member of the chart reads from its cgroup. */
-const MEMORY_LIMIT = `--memory-limit-bytes=${2 ** 30}`;
 
 export interface Pod {
   readonly pid: number;
@@ -29,8 +25,6 @@ export interface Pod {
 interface PodOptions {
   /** The authority that signs the members' certificate, and that they trust. */
   readonly pki?: Pki;
-  /** Whether the members have limits of CPU and memory. By default they do. */
-  readonly isLimited?: boolean;
   /** How many replicas follow the three voters in the result. Only quord has them. */
   readonly replicas?: number;
 }
@@ -38,10 +32,9 @@ interface PodOptions {
 /** Starts three members. quord gets a members file and `--certs`, and etcd the same in its flags. */
 export async function startPods(
   program: "quord" | "etcd",
-  { pki = new Pki(), isLimited = true, replicas = 0 }: PodOptions = {},
+  { pki = new Pki(), replicas = 0 }: PodOptions = {},
 ): Promise<Pod[]> {
   const root = freshDir();
-  const chartFlags = ["--auto-disarm-nospace", ...(isLimited ? [MEMORY_LIMIT] : [])];
   pki.issue("tls");
   const places: { name: string; client: number; metrics: number }[] = [];
   const replicaNames = Array.from({ length: replicas }, (_, at) => `r${at + 1}`);
@@ -54,7 +47,7 @@ export async function startPods(
   writeFileSync(join(root, "members"), `${list.join("\n")}\n`);
   const tls = pki.serverFlags("tls");
   const shared = {
-    quord: [`--members-file=${root}/members`, `--certs=${pki.folder}`, ...chartFlags],
+    quord: [`--members-file=${root}/members`, `--certs=${pki.folder}`, "--auto-disarm-nospace"],
     etcd: [`--initial-cluster=${list}`, ...tls, ...tls.map((flag) => `--peer-${flag.slice(2)}`)],
   }[program];
 
@@ -76,7 +69,7 @@ export async function startPods(
       flags,
       isBare: true,
     });
-    let group = isLimited ? limitCpu(member.pid, LIMIT_CORES) : undefined;
+    let group: string | undefined;
     return {
       pid: member.pid,
       url: url(client),

@@ -1,4 +1,4 @@
-/** What work and clusters use: time, CPU time, memory, and I/O. */
+/** What work and clusters use: time, CPU time and memory. */
 import { readFileSync } from "node:fs";
 import type { Cluster } from "../../test/lib/cluster/cluster.ts";
 import { cpuSeconds } from "../../test/lib/cpu.ts";
@@ -33,21 +33,4 @@ export function growthOf(
 /** The highest resident memory that any one member has had. */
 export function peakMibOf({ nodes }: Cluster): number {
   return Math.max(...nodes.map(({ pid }) => memoryMib(pid).peak));
-}
-
-/** The megabytes that the system calls of a process have read, from files and sockets. */
-export function readMbOf(pid: number): number {
-  return counterIn(`/proc/${pid}/io`, "rchar") / 1e6;
-}
-
-/**
- * The megabytes that all disks have received. A process's own `write_bytes` would mislead: for a
- * small write into a large folio of the system's cache, it counts the whole folio.
- */
-export function writtenMbOfMachine(): number {
-  return (counterIn("/proc/vmstat", "pgpgout") * 1024) / 1e6;
-}
-
-function counterIn(path: string, name: string): number {
-  return Number(new RegExp(`^${name}:? (.+)`, "m").exec(readFileSync(path, "latin1"))![1]);
 }

@@ -146,7 +146,7 @@ export const SUITES: Groups = {
 
 export const BENCHMARKS: Groups = {
   "How fast is quord beside etcd?": table("bench", [
-    ["figures", "figures/main.ts", 120, "root, cc, dnsperf, micromamba, etcd", "published figures"],
+    ["figures", "figures/main.ts", 25, "root, openssl, etcd", "published figures"],
     ["everyday", "everyday/main.ts", 16, "root, etcd", "light load, one client, cheap disks"],
     ["cold-start", "cold-start.ts", 3, "root, etcd", "a used store starts after a reboot"],
     ["long-reads", "long-reads.ts", 3, "etcd", "watchers catch up, a streamed list, a restart"],
@@ -157,7 +157,7 @@ export const BENCHMARKS: Groups = {
   ]),
   "What does quord cost by itself?": table("bench", [
     ["start", "start.ts", 2, "a release, time", "how soon the commands answer"],
-    ["idle", "idle.ts", 4, "etcd", "CPU time and wake-ups of members without clients"],
+    ["size", "size/main.ts", 30, "etcd, 65 GB of disk", "a store of 20 GB"],
     ["starved", "starved.ts", 3, "root, etcd", "failed calls and latency with too little CPU"],
     ["small", "small.ts", 10, "", "writes and lists with 128 MiB of memory"],
     ["limits", "limits.ts", 3, "root", "100,000 leases; too little memory"],

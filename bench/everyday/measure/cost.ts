@@ -6,7 +6,7 @@ import { type Contender, MEMBERS, type Side, startSides, stopSides, together } f
 import { countThreads, type ThreadWork } from "../threads.ts";
 import type { DiskWork } from "../volume.ts";
 
-/** The published sizes. Members count as warm after the calls that `warmSeconds` would bring. */
+/** The default sizes. Members count as warm after the calls that `warmSeconds` would bring. */
 export const COST = { rates: [8, 80], warmSeconds: 600, settleSeconds: 20, seconds: 120 } as const;
 
 type Plan = Readonly<Record<"rate" | "warmCalls" | "settleSeconds" | "seconds", number>>;

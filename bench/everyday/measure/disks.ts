@@ -8,7 +8,7 @@ import { SlowDisks } from "../slow-disks.ts";
 import { countThreads, type ThreadWork } from "../threads.ts";
 import type { Limits } from "../throttle.ts";
 
-/** The published sizes. */
+/** The default sizes. */
 export const DISKS = {
   rate: 40,
   warmCalls: 3000,

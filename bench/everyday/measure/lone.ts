@@ -4,7 +4,7 @@ import type { Outcome } from "../driver.ts";
 import { type Contender, inTurn, MEMBERS, type Side, startSides, stopSides } from "../sides.ts";
 import { countThreads, type ThreadWork } from "../threads.ts";
 
-/** The published sizes. */
+/** The default sizes. */
 export const LONE = { warmCalls: 10_000, rounds: 15, roundSeconds: 0.5 } as const;
 
 const CALLS = [

@@ -1,29 +1,21 @@
 /** Draws the main figures as an SVG. Each panel has two bars, on a scale that begins at zero. */
-import type { Results, RivalName } from "../results.ts";
+import type { Kind } from "../../../test/lib/binaries.ts";
+import type { Results } from "../results.ts";
 import { captions, type Choice, choose, type Chosen, quantity } from "./format.ts";
 
 const PANELS: readonly Choice<string>[] = [
   ["three", "put-100", "perSecond", "Puts per second"],
   ["three", "linearizable", "perSecond", "Linearizable gets per second"],
   ["three", "put-100", "p99Ms", "p99 latency of puts"],
-  ["watchers", "events", "seconds", "200 events to 10,000 watchers"],
   ["large", "create", "seconds", "First 100 puts of 1 MB, TLS"],
-  ["backup", "backup", "seconds", "Backup of 200 MB"],
-  ["million", "rest", "memoryMib", "Memory, a million keys"],
+  ["everyday", "rate-8", "cpuMsPerSecond", "CPU time at 8 requests per second"],
+  ["reboot-2gib", "cold-directory", "seconds", "Start of 2 GiB after a reboot"],
   ["three", "peak", "memoryMib", "Peak memory, a small store"],
-  ["startup", "ctl", "seconds", "One get from the command line"],
-  ["consul", "put-100", "perSecond", "Puts per second, at the leader"],
-  ["consul", "linearizable", "perSecond", "Linearizable gets/s, at leader"],
-  ["dns", "dns-a", "perSecond", "DNS queries per second"],
+  ["million", "rest", "memoryMib", "Memory, a million keys"],
+  ["backup", "backup", "seconds", "Backup of 200 MB"],
 ];
 
-type Program = "quord" | RivalName;
-
-const COLORS: Readonly<Record<Program, string>> = {
-  quord: "#0969da",
-  etcd: "#8c959f",
-  Consul: "#d4a72c",
-};
+const COLORS: Readonly<Record<Kind, string>> = { quord: "#0969da", etcd: "#8c959f" };
 const NOTE = 'font-size="12" fill="#59636e"';
 const COLUMNS = 3;
 /** All lengths are in pixels. */
@@ -54,9 +46,9 @@ export function chart(results: Results): string {
   ].join("\n");
 }
 
-function panel({ title, figure, result }: Chosen<string>, at: number): string[] {
+function panel({ title, figure }: Chosen<string>, at: number): string[] {
   const { metric, quord, rival } = figure;
-  const bar = (program: Program, value: number, y: number): string[] => {
+  const bar = (program: Kind, value: number, y: number): string[] => {
     const width = Math.round((BAR.widthMax * value) / Math.max(quord, rival!));
     const baseline = y + BAR.height - 3;
     return [
@@ -72,7 +64,7 @@ function panel({ title, figure, result }: Chosen<string>, at: number): string[] 
     `<text y="12" font-size="14" font-weight="bold">${title}</text>`,
     `<text y="30" ${NOTE}>${metric === "perSecond" ? "higher" : "lower"} is better</text>`,
     ...bar("quord", quord, 2 * LINE),
-    ...bar(result.rival!.name, rival!, 3 * LINE),
+    ...bar("etcd", rival!, 3 * LINE),
     "</g>",
   ];
 }

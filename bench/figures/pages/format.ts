@@ -30,8 +30,8 @@ export function choose<Title>(
 
 /** Names the versions, the machine and the day of a result. */
 export function caption(result: Result, language: Language): string {
-  const { quordVersion, rival, cores, processor, date, rounds } = result;
-  const programs = [`quord ${quordVersion}`, ...(rival ? [`${rival.name} ${rival.version}`] : [])];
+  const { quordVersion, etcdVersion, cores, processor, date, rounds } = result;
+  const programs = [`quord ${quordVersion}`, `etcd ${etcdVersion}`];
   if (language === "zh") {
     const basis = rounds === 1 ? "单次运行" : `${rounds} 轮的中位数`;
     return `${programs.join(" 与 ")}，${cores} 核（${processor}），${date}，${basis}。`;

@@ -30,15 +30,6 @@ export const ROWS: readonly Choice<Text>[] = [
     },
   ],
   [
-    "large-puts",
-    "put-1m",
-    "perSecond",
-    {
-      en: "Puts of 1 MB per second over TLS, three warm members",
-      zh: "每秒通过 TLS 写入 1 MB 的值，三节点，预热后",
-    },
-  ],
-  [
     "three",
     "peak",
     "memoryMib",
@@ -49,6 +40,15 @@ export const ROWS: readonly Choice<Text>[] = [
     "rest",
     "memoryMib",
     { en: "Memory of a member with a million keys", zh: "一百万个键时单个节点的内存占用" },
+  ],
+  [
+    "reboot-2gib",
+    "cold-directory",
+    "seconds",
+    {
+      en: "Start with 2 GiB after a reboot, on a slow disk",
+      zh: "机器重启后的启动时间，2 GiB 数据，慢速磁盘",
+    },
   ],
 ];
 

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../../test/lib/binaries.ts";
-import { figuresOf, type Result, type RivalName, type Round } from "../results.ts";
+import { figuresOf, type Result, type Round } from "../results.ts";
 import { chart } from "./chart.ts";
 import { choose } from "./format.ts";
 import { headline, ROWS } from "./headline.ts";
@@ -12,15 +12,11 @@ import { allTables, partTable, winsOfEtcd } from "./tables.ts";
 
 const read = (page: string): string => readFileSync(join(ROOT, page), "utf8");
 
-function resultOf(
-  quord: readonly Round[],
-  rival: readonly Round[],
-  name: RivalName = "etcd",
-): Result {
+function resultOf(quord: readonly Round[], rival: readonly Round[]): Result {
   const facts = { quordVersion: "1.2.3", processor: "Z80", cores: 4 };
   return {
     ...facts,
-    rival: { name, version: "3.7.0" },
+    etcdVersion: "3.7.0",
     date: "2030-01-02",
     rounds: quord.length,
     figures: figuresOf({ quord, rival }),
@@ -56,10 +52,9 @@ test("the bars of the chart are in proportion to their figures", () => {
   assert.equal(Number(widths[1]![1]) / Number(widths[0]![1]), 4);
 });
 
-test("only parts with figures appear, and a win of Consul is not one of etcd", () => {
-  const results = { consul: resultOf(puts(1), puts(2), "Consul") };
-  assert.deepEqual(allTables(results).match(/^## .+/gm), ["## Puts and gets beside Consul"]);
-  assert.ok(allTables(results).includes("| quord / Consul |"));
+test("only parts with figures appear, and a win of quord is not listed as one of etcd", () => {
+  const results = { three: resultOf(puts(2), puts(1)) };
+  assert.deepEqual(allTables(results).match(/^## .+/gm), ["## Small values"]);
   assert.equal(winsOfEtcd(results), winsOfEtcd({}));
 });
 
@@ -74,19 +69,19 @@ test("the README's rows have the medians, the versions, the processor and the da
 test("etcd wins a load with a higher rate, or with less of anything else", () => {
   const quord: Round = {
     "put-100": { perSecond: 100 },
-    txn: { perSecond: 300 },
+    linearizable: { perSecond: 300 },
     backup: { seconds: 3, cpuSeconds: 9 },
     restore: { seconds: 1, memoryMib: 101 },
-    hash: { seconds: 1 },
+    count: { seconds: 1 },
     range: { cpuSeconds: 0.01 },
     usage: { seconds: 9 },
   };
   const etcd: Round = {
     "put-100": { perSecond: 200 },
-    txn: { perSecond: 200 },
+    linearizable: { perSecond: 200 },
     backup: { seconds: 2, cpuSeconds: 1 },
     restore: { seconds: 2, memoryMib: 100 },
-    hash: { seconds: 1 },
+    count: { seconds: 1 },
     range: { cpuSeconds: 0 },
   };
   const rows = winsOfEtcd({ backup: resultOf([quord], [etcd]) }).split("\n");
@@ -98,7 +93,7 @@ test("etcd wins a load with a higher rate, or with less of anything else", () =>
 });
 
 test("a table marks etcd's wins, and rounds that overlap", () => {
-  const beside = (etcd: Round[]): string => partTable("one", resultOf(puts(4, 5, 6), etcd));
+  const beside = (etcd: Round[]): string => partTable("three", resultOf(puts(4, 5, 6), etcd));
   assert.ok(beside(puts(1, 2, 3)).includes("| 5 / 2 |"));
   assert.ok(beside(puts(7, 8, 9)).includes("| 5 / **8** |"));
   assert.ok(beside(puts(5, 8, 9)).includes("| 5 / **8** ≈ |"));

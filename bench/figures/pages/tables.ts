@@ -1,19 +1,12 @@
 /** The generated Markdown of docs/reference/benchmarks.md. */
 import { table } from "../../lib/report.ts";
 import { LOAD_LABELS, type LoadName, type Metric, METRIC_LABELS, METRICS } from "../labels.ts";
-import {
-  type Figure,
-  findFigure,
-  isWinOfRival,
-  type Result,
-  type Results,
-  type RivalName,
-} from "../results.ts";
+import { type Figure, findFigure, isWinOfRival, type Result, type Results } from "../results.ts";
 import { caption, COMMAND, number } from "./format.ts";
 import { type PartName, SECTIONS } from "./sections.ts";
 
 /** A program that wins one of these metrics is faster at the load. */
-const SPEED: ReadonlySet<Metric> = new Set(["perSecond", "seconds", "firstListMs", "listMs"]);
+const SPEED: ReadonlySet<Metric> = new Set(["perSecond", "seconds"]);
 
 /** Returns a section for each part that has a result. */
 export function allTables(results: Results): string {
@@ -25,11 +18,10 @@ export function allTables(results: Results): string {
 }
 
 export function partTable(part: PartName, result: Result): string {
-  const shown = figuresTable(result.figures, result.rival?.name);
-  return `${shown}\n\n\`${COMMAND} ${part}\`: ${caption(result, "en")}`;
+  return `${figuresTable(result.figures)}\n\n\`${COMMAND} ${part}\`: ${caption(result, "en")}`;
 }
 
-export function figuresTable(figures: readonly Figure[], rival: RivalName | undefined): string {
+export function figuresTable(figures: readonly Figure[]): string {
   const metrics = METRICS.filter((metric) => figures.some((one) => one.metric === metric));
   const heads = metrics.map((metric) => {
     const { name, unit } = METRIC_LABELS[metric];
@@ -40,7 +32,7 @@ export function figuresTable(figures: readonly Figure[], rival: RivalName | unde
     ...metrics.map((metric) => cell(findFigure({ figures }, load, metric))),
   ];
   const rows = loadsOf(figures).map(row);
-  const corner = rival ? `quord / ${rival}` : "quord";
+  const corner = figures.some(({ rival }) => rival !== undefined) ? "quord / etcd" : "quord";
   return table([corner, ...heads], rows);
 }
 
@@ -55,8 +47,8 @@ function cell(figure: Figure | undefined): string {
 
 /** Returns a table that names each load once in which etcd wins any metric. */
 export function winsOfEtcd(results: Results): string {
-  const rows = measured(results).flatMap(([part, { rival, figures }]) => {
-    const won = rival?.name === "etcd" ? figures.filter(isWinOfRival) : [];
+  const rows = measured(results).flatMap(([part, { figures }]) => {
+    const won = figures.filter(isWinOfRival);
     const groups = Map.groupBy(loadsOf(won), (load) => advantageAt(load, won));
     return [...groups].map(([advantage, loads], at) => {
       const names = loads.map((load) => LOAD_LABELS[load]).join("; ");

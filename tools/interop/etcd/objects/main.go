@@ -2,11 +2,10 @@
 // etcd's own client. It checks the answers, and prints the seconds that the load took.
 // `npm run bench -- figures` runs it.
 //
-//	objects -endpoints URLS [-count N] [-size BYTES] [-cacert F -cert F -key F] LOAD
+//	objects -endpoints URLS [-count N] [-size BYTES] [-rate N] [-cacert F -cert F -key F] LOAD
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"flag"
@@ -34,6 +33,7 @@ var (
 	endpoints = flag.String("endpoints", "", "URLs of the members, with commas")
 	count     = flag.Int("count", 100_000, "objects in the store")
 	size      = flag.Int("size", 4096, "bytes of an object")
+	rate      = flag.Float64("rate", 8, "calls a second of the step \"traffic\"")
 	cacert    = flag.String("cacert", "", "the members' authority")
 	cert      = flag.String("cert", "", "the client's certificate")
 	key       = flag.String("key", "", "the client's key")
@@ -42,8 +42,6 @@ var (
 	secure *tls.Config
 	client *clientv3.Client
 	noise  string
-	// A load that sets this has it printed in place of its duration.
-	longestWait time.Duration
 )
 
 func main() {
@@ -62,7 +60,7 @@ func main() {
 	revision()
 	start := time.Now()
 	load()
-	fmt.Println(cmp.Or(longestWait, time.Since(start)).Seconds())
+	fmt.Println(time.Since(start).Seconds())
 }
 
 func urls() []string { return strings.Split(*endpoints, ",") }
@@ -75,7 +73,7 @@ func revision() int64 { return must(client.Get(ctx, "absent")).Header.Revision }
 
 func namespace(i int) string { return fmt.Sprintf("%sns-%03d/", root, i%namespaces) }
 
-// Neighbours in time belong to different namespaces, so a list reads all over the file.
+// Neighbours in time belong to different namespaces.
 func object(i int) string { return fmt.Sprintf("%spod-%08d", namespace(i), i) }
 
 // scattered maps 0, 1, 2, ... to objects in an order that looks random.

@@ -60,6 +60,6 @@ func (s *schedule) figures() map[string]float64 {
 		return s.latencies[int(share*float64(len(s.latencies)))].Seconds() * 1000
 	}
 	return map[string]float64{
-		"medianMs": ms(0.5), "p99Ms": ms(0.99), "p999Ms": ms(0.999), "failedCalls": float64(failures.Swap(0)),
+		"medianMs": ms(0.5), "p99Ms": ms(0.99), "failedCalls": float64(failures.Swap(0)),
 	}
 }

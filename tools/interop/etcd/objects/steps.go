@@ -6,7 +6,6 @@ package main
 import (
 	"encoding/json"
 	"log"
-	"math"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -31,7 +30,7 @@ type step struct {
 func (s step) length() time.Duration { return time.Duration(s.Seconds * float64(time.Second)) }
 
 func steps() {
-	servers := sync.OnceValue(func() *traffic { populate(); return newTraffic() })
+	servers := sync.OnceValue(newTraffic)
 	lone := newResource(loneKey, 1, loneBytes)
 	putLone(client, 0)
 	for input := json.NewDecoder(os.Stdin); input.More(); {
@@ -44,7 +43,7 @@ func steps() {
 			servers().expectEvents()
 		case "mix":
 			servers().grant(mixEventSeconds)
-			s = next.repeat(servers().mix)
+			s = next.repeat(func(int) { servers().next() })
 			servers().expectEvents()
 		case "put":
 			s = next.repeat(func(i int) { putLone(lone.client(next.Member), i) })
@@ -76,21 +75,6 @@ func (s step) repeat(call func(i int)) *schedule {
 	}
 	timed.calls.Wait()
 	return timed
-}
-
-// mix makes call i of a series in which each stream has its share. Multiples of the golden ratio spread evenly.
-func (t *traffic) mix(i int) {
-	total := 0.0
-	for _, one := range t.streams {
-		total += one.perSecond
-	}
-	rest := math.Mod(float64(i)*math.Phi, 1) * total
-	for _, one := range t.streams {
-		if rest -= one.perSecond; rest <= 0 {
-			one.next()
-			return
-		}
-	}
 }
 
 func putLone(one *clientv3.Client, i int) {

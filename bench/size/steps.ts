@@ -2,17 +2,17 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { kv } from "../../../src/client/core/index.ts";
-import { bytesToText, EMPTY_BYTES, keyAfter } from "../../../src/common/base/index.ts";
-import { api, decodeMessage, encodeMessage } from "../../../src/wire/proto/index.ts";
-import { Caller } from "../../../test/clients/console/caller.ts";
-import { ConsoleProcess } from "../../../test/clients/console/process.ts";
-import { ctlProgram, serverProgram, utlProgram } from "../../../test/lib/binaries.ts";
-import { metric } from "../../../test/lib/cluster/metrics.ts";
-import { run } from "../../../test/lib/processes.ts";
-import { RANGE, shuffled, SNAPSHOT, WATCH } from "../../lib/data.ts";
-import { Wire } from "../../lib/wire.ts";
-import type { LoadName } from "../labels.ts";
+import { kv } from "../../src/client/core/index.ts";
+import { bytesToText, EMPTY_BYTES, keyAfter } from "../../src/common/base/index.ts";
+import { api, decodeMessage, encodeMessage } from "../../src/wire/proto/index.ts";
+import { Caller } from "../../test/clients/console/caller.ts";
+import { ConsoleProcess } from "../../test/clients/console/process.ts";
+import { ctlProgram, serverProgram, utlProgram } from "../../test/lib/binaries.ts";
+import { metric } from "../../test/lib/cluster/metrics.ts";
+import { run } from "../../test/lib/processes.ts";
+import { RANGE, shuffled, SNAPSHOT, WATCH } from "../lib/data.ts";
+import { Wire } from "../lib/wire.ts";
+import type { LoadName } from "../figures/labels.ts";
 import { ALL_OBJECTS, keyOf, namespace, NAMESPACES } from "./objects.ts";
 import { STEP_MS_MAX, type Store } from "./store.ts";
 

@@ -1,9 +1,9 @@
 /** The objects of a large store: keys as Kubernetes names them, with values of 4 KiB. */
 import { randomBytes } from "node:crypto";
-import { textToBytes } from "../../../src/common/base/index.ts";
-import { api, encodeMessage } from "../../../src/wire/proto/index.ts";
-import { TXN } from "../../lib/data.ts";
-import type { Wire } from "../../lib/wire.ts";
+import { textToBytes } from "../../src/common/base/index.ts";
+import { api, encodeMessage } from "../../src/wire/proto/index.ts";
+import { TXN } from "../lib/data.ts";
+import type { Wire } from "../lib/wire.ts";
 
 export const VALUE_BYTES = 4096;
 export const NAMESPACES = 200;

@@ -1,9 +1,9 @@
 /** A member with a large directory, and for some steps a second one. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, cluster, kv, maintenance } from "../../../src/client/core/index.ts";
-import type { Kind } from "../../../test/lib/binaries.ts";
-import { answers } from "../../../test/lib/probe.ts";
+import { type Client, cluster, kv, maintenance } from "../../src/client/core/index.ts";
+import type { Kind } from "../../test/lib/binaries.ts";
+import { answers } from "../../test/lib/probe.ts";
 import {
   dropDir,
   freePort,
@@ -11,10 +11,10 @@ import {
   type Member,
   type Ports,
   spawnMember,
-} from "../../../test/lib/processes.ts";
-import { eventually, until } from "../../../test/lib/until.ts";
-import { clientOf } from "../../lib/in-turn.ts";
-import { Wire } from "../../lib/wire.ts";
+} from "../../test/lib/processes.ts";
+import { eventually, until } from "../../test/lib/until.ts";
+import { clientOf } from "../lib/in-turn.ts";
+import { Wire } from "../lib/wire.ts";
 import { ALL_OBJECTS, putObjects } from "./objects.ts";
 
 /** This limit only turns a hang into a failure. */

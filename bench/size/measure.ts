@@ -2,17 +2,17 @@
 import { statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Kind } from "../../../test/lib/binaries.ts";
-import { say } from "../../../test/lib/cluster/command.ts";
-import { cpuSeconds } from "../../../test/lib/cpu.ts";
-import { quantile } from "../../../test/lib/figures.ts";
-import { memoryMib, resetPeak } from "../../../test/lib/memory.ts";
-import { dropDir, freshDir } from "../../../test/lib/processes.ts";
-import { startPuts } from "../../lib/puts.ts";
-import { secondsOf } from "../../lib/usage.ts";
-import type { LoadName } from "../labels.ts";
-import type { Measure } from "../compare.ts";
-import type { Round, Values } from "../results.ts";
+import type { Kind } from "../../test/lib/binaries.ts";
+import { say } from "../../test/lib/cluster/command.ts";
+import { cpuSeconds } from "../../test/lib/cpu.ts";
+import { quantile } from "../../test/lib/figures.ts";
+import { memoryMib, resetPeak } from "../../test/lib/memory.ts";
+import { dropDir, freshDir } from "../../test/lib/processes.ts";
+import { startPuts } from "../lib/puts.ts";
+import { secondsOf } from "../lib/usage.ts";
+import type { LoadName } from "../figures/labels.ts";
+import type { Measure } from "../figures/compare.ts";
+import type { Round, Values } from "../figures/results.ts";
 import { type Step, STEPS } from "./steps.ts";
 import { Store } from "./store.ts";
 
@@ -23,7 +23,7 @@ interface Setup {
   readonly steps?: readonly LoadName[];
 }
 
-const QUICK_GB = 0.016;
+export const QUICK_GB = 0.016;
 const OBJECTS_PER_GB = 250_000;
 /** The disk that a member takes for each GB of values, with its history and its log. */
 const DISK_PER_GB: Readonly<Record<Kind, number>> = { quord: 1.3, etcd: 1.7 };
