@@ -34,8 +34,9 @@ const STATUS_SIGNALLED = 2;
 
 /**
  * The size of libuv's thread pool. Name look-ups by the C library may take half of the threads, and
- * a member's reads of pages three eighths. The rest is for the calls that can hang on a disk: one
- * for each file that is written or watched for changes. Under a tight limit the pool is smaller.
+ * a member's reads and concurrent writes of pages three eighths. The rest is for the calls that can
+ * hang on a disk: one for each file that is written or watched for changes. Under a tight limit the
+ * pool is smaller.
  */
 const POOL_THREADS = { tool: 24, server: 48 };
 

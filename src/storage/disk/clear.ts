@@ -39,29 +39,34 @@ export async function clearStep(
   const { pageSize, sizeBytes } = file;
   const end = Math.min(range.end, Math.ceil(sizeBytes / pageSize));
   const stepEnd = Math.min(end, range.first + STEP_PAGES_MAX);
-  const writes: PageWrite[] = [];
+  const runs: PageWrite[] = [];
   let page = range.first;
   for (let pagesLeft = bytesMax / pageSize; page < stepEnd && pagesLeft > 0; ) {
     const first = page;
     for (; page < stepEnd && pagesLeft > 0 && unused.has(page); page++) pagesLeft--;
     if (page === first) page++;
-    else writes.push(...(await zerosFor(file, { first, end: page })));
+    else {
+      const length = Math.min(page * pageSize, sizeBytes) - first * pageSize;
+      runs.push({ page: first, bytes: allocBytes(length) });
+    }
   }
+  await file.fillPages(runs);
+  const zeros = allocBytes(pageSize).fill(0);
+  const writes = runs.flatMap((run) => zerosFor(run, zeros));
   if (writes.length > 0) await file.repeatMeta(unused.meta);
   // The last step syncs in any case: an earlier cut of the file may not be durable yet.
   if (writes.length > 0 || page >= end) await file.overwrite(writes);
   return page < end ? { first: page, end } : undefined;
 }
 
-/** Leaves out pages that are zeros already. They may be holes, for which a full disk has no room. */
-async function zerosFor(file: PageFile, { first, end }: PageRange): Promise<PageWrite[]> {
-  const { pageSize, sizeBytes } = file;
-  const offset = first * pageSize;
-  const run = await file.readRaw(offset, Math.min(end * pageSize, sizeBytes) - offset);
-  const zeros = allocBytes(pageSize).fill(0);
+/**
+ * The writes that clear a run, whose bytes were just read. `zeros` is one page. Leaves out pages
+ * that are zeros already. They may be holes, for which a full disk has no room.
+ */
+function zerosFor(run: PageWrite, zeros: Uint8Array): PageWrite[] {
   const writes: PageWrite[] = [];
-  for (let at = 0, page = first; page < end; at += pageSize, page++) {
-    const bytes = run.subarray(at, at + pageSize);
+  for (let at = 0, { page } = run; at < run.bytes.length; at += zeros.length, page++) {
+    const bytes = run.bytes.subarray(at, at + zeros.length);
     const isClear = Buffer.compare(bytes, zeros.subarray(0, bytes.length)) === 0;
     if (!isClear) writes.push({ page, bytes: bytes.fill(0) });
   }

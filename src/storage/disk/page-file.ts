@@ -12,6 +12,7 @@ import {
   readMeta,
   writeMeta,
 } from "../bolt/index.ts";
+import { callConcurrently } from "./concurrent-calls.ts";
 import {
   type FileIo,
   nodeFileIo,
@@ -79,6 +80,7 @@ export class PageFile {
    * unsynced data in it, and `secure` has nothing to do.
    */
   #isSecure = false;
+  #threads: ReadThreads | undefined;
   #failure: unknown;
   #isClosed = false;
 
@@ -272,8 +274,12 @@ export class PageFile {
     }
   }
 
-  /** From now on, `source` throws PageMiss for a read that may not block the event loop. */
+  /**
+   * From now on, `source` throws PageMiss for a read that may not block the event loop, and several
+   * runs of pages are written at a time.
+   */
   useThreads(threads: ReadThreads): void {
+    this.#threads = threads;
     this.#reader.useThreads(threads);
   }
 
@@ -291,6 +297,13 @@ export class PageFile {
     const bytes = allocBytes(length);
     await this.fill(offset, bytes);
     return bytes;
+  }
+
+  /** As `readRaw`, for several parts of the file at a time, into existing memory. */
+  fillPages(parts: readonly PageWrite[]): Promise<void> {
+    return callConcurrently(parts, this.#threads, ({ page, bytes }) =>
+      this.fill(page * this.#pageSize, bytes),
+    );
   }
 
   /** As `readRaw`, into existing memory. */
@@ -346,16 +359,28 @@ export class PageFile {
     this.#sizeBytes = sizeBytes;
   }
 
-  async #writePages(pages: readonly PageWrite[]): Promise<void> {
+  /**
+   * The writes may reach the file in any order. That is safe, because they do not overlap, and no
+   * meta page refers to them before all have ended and a sync has followed.
+   */
+  #writePages(pages: readonly PageWrite[]): Promise<void> {
+    return callConcurrently(this.#joined(pages), this.#threads, ({ page, bytes }) =>
+      this.#writeAt(bytes, page * this.#pageSize),
+    );
+  }
+
+  /** The same pages, with one write for each run. */
+  #joined(pages: readonly PageWrite[]): PageWrite[] {
+    const runs: PageWrite[] = [];
     for (let from = 0; from < pages.length; ) {
       const to = this.#runEnd(pages, from);
       const { page, bytes } = pages[from]!;
       const { bytes: last } = pages[to - 1]!;
       const length = last.byteOffset + last.length - bytes.byteOffset;
-      const run = new Uint8Array(bytes.buffer, bytes.byteOffset, length);
-      await this.#writeAt(run, page * this.#pageSize);
+      runs.push({ page, bytes: new Uint8Array(bytes.buffer, bytes.byteOffset, length) });
       from = to;
     }
+    return runs;
   }
 
   /** The end of the pages from `from` on that are adjacent both in the file and in memory. */

@@ -6,6 +6,11 @@ import { RunningClock, type Time } from "./running-clock.ts";
  * take half of the pool, and the rest stays free for the log and for commits.
  */
 const POOL_SHARE = { all: 1 / 3, urgent: 1 / 24 };
+/**
+ * The share of the threads for all reads that `lend` gives away at most. The rest lets reads go on
+ * while only writes hang, as on a frozen file system.
+ */
+const LENT_SHARE = 3 / 4;
 /** Work that waits for a read is woken this often, so that it can end if its client has left. */
 const WAKE_MS = 1000;
 
@@ -37,6 +42,7 @@ export class ReadThreads {
   /** When each running read began, oldest first. */
   readonly #running = new Map<Read, number>();
   readonly #waiters = new Set<() => void>();
+  #lent = 0;
   #isWaking = false;
   #isStopped = false;
 
@@ -83,6 +89,22 @@ export class ReadThreads {
     for (const queue of this.#queues) queue.delete(read);
   }
 
+  /**
+   * Reserves an idle thread for other calls on a page file, such as a commit's writes, until
+   * `takeBack`. Returns false if none can be spared.
+   */
+  lend(): boolean {
+    const isIdle = this.#running.size + this.#lent < this.#runningMax;
+    if (!isIdle || this.#lent + 1 > LENT_SHARE * this.#runningMax) return false;
+    this.#lent++;
+    return true;
+  }
+
+  takeBack(): void {
+    this.#lent--;
+    this.#startReads();
+  }
+
   /** Adds a function to `listeners`. Resolves when that is called, or within `WAKE_MS`. */
   wait(listeners: Set<() => void>): Promise<void> {
     return new Promise((resolve) => {
@@ -116,7 +138,7 @@ export class ReadThreads {
 
   #startFrom(queue: Set<Read>, runningMax: number): void {
     for (const read of queue) {
-      if (this.#running.size >= runningMax) return;
+      if (this.#running.size + this.#lent >= runningMax) return;
       queue.delete(read);
       void this.#run(read);
     }

@@ -207,6 +207,13 @@ const STATE_PLANTS: readonly Plant[] = [
     "      await after;",
   ),
   plant(
+    "sync-before-writes",
+    "a commit's pages are synced when the first of its concurrent writes has ended",
+    "storage/disk/concurrent-calls.ts",
+    "await Promise.all(running);",
+    "await Promise.race(running);",
+  ),
+  plant(
     "log-not-synced",
     "the log is written and not synced (etcd #14370)",
     "storage/disk/segment-file.ts",
