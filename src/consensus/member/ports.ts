@@ -51,9 +51,9 @@ export interface PageFilePort {
   readonly path: string;
   /**
    * Writes a commit: pages, sync, meta page, sync. Meanwhile the cache already has its pages. The
-   * meta page, which makes the commit count, waits for `after`.
+   * meta page, which makes the commit count, waits for `beforeMeta`.
    */
-  write(commit: Commit, after: Promise<void>): Promise<void>;
+  write(commit: Commit, beforeMeta: () => Promise<void>): Promise<void>;
   /**
    * Truncates the file by one step towards this many pages, see `Db.readInPages`. Resolves to true
    * if more is left to cut. With `leavesRoom`, some unused space stays for growth. Never called

@@ -196,10 +196,11 @@ export class PageFile {
 
   /**
    * Writes a commit and makes it durable. From this call on, its pages can be read through
-   * `source`. A crash before `after` has resolved leaves the previous commit. One commit at a time.
-   * Rejects with DiskError, or with the error of `after`.
+   * `source`. `beforeMeta` is called when the pages are synced, and a crash before it has resolved
+   * leaves the previous commit. One commit at a time. Rejects with DiskError, or with the error of
+   * `beforeMeta`.
    */
-  async write(commit: Commit, after?: Promise<void>): Promise<void> {
+  async write(commit: Commit, beforeMeta?: () => Promise<void>): Promise<void> {
     this.#checkAlive();
     assert(!this.#reader.isCommitting, "one commit is written at a time");
     this.#reader.commitBegins(commit.pages);
@@ -207,7 +208,7 @@ export class PageFile {
       await this.#grow(commit.sizeInPages * this.#pageSize);
       await this.#writePages(commit.pages);
       await this.#sync();
-      await after;
+      await beforeMeta?.();
       await this.#writeAt(commit.meta.bytes, commit.meta.page * this.#pageSize);
       await this.#sync();
     } catch (error) {

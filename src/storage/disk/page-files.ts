@@ -54,8 +54,8 @@ export class PageFiles {
     return this.#current.file.path;
   }
 
-  write(commit: Commit, after?: Promise<void>): Promise<void> {
-    return this.#current.file.write(commit, after);
+  write(commit: Commit, beforeMeta?: () => Promise<void>): Promise<void> {
+    return this.#current.file.write(commit, beforeMeta);
   }
 
   shrink(sizeInPages: number, options?: { readonly leavesRoom: boolean }): Promise<boolean> {

@@ -138,7 +138,7 @@ export const EDITS: readonly Edit[] = [
   { file: RECEIVED, find: EXCHANGE, replace: "$& gofail.hasInstalled = true;" },
   {
     file: COMMITTER,
-    find: "await pageFile.write(commit, logged());",
+    find: "await pageFile.write(commit, waitForLog);",
     replace: "const held = gofail.held(); $& held.forEach(gofail.reach);",
   },
   // The scenarios that wait for a snapshot need a smaller window.

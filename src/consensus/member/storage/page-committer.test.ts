@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { MESSAGE_TYPE } from "../../../wire/proto/index.ts";
-import { type Cluster, clusterTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import {
+  type Cluster,
+  clusterTest,
+  testWith,
+} from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 
 /** A little more than the interval of commits. All times here are simulated. */
@@ -53,3 +57,32 @@ clusterTest("a lone write and a lone read cost this much", async (cluster) => {
     readAtFollower: { commits: 0, syncs: 0, messages: 2 },
   });
 });
+
+/** The time that the metric gives for the commits of one put, in milliseconds. */
+async function commitMsOf({ leader, sleep }: Cluster, server: Server): Promise<number> {
+  const { commit } = server.member.metrics.storage;
+  const before = { sum: commit.sum, count: commit.count };
+  await leader.put("key");
+  await sleep(2000);
+  assert.equal(commit.count, before.count + 1);
+  return 1000 * (commit.sum - before.sum);
+}
+
+clusterTest("the time of a commit shows a slow database file, and no slow log", async (cluster) => {
+  const { follower, sleep } = cluster;
+  await sleep(1000);
+  follower.diskMs = (line) => (/^sync .*db$/.test(line) ? 300 : 0.1);
+  assert.ok((await commitMsOf(cluster, follower)) >= 600);
+  follower.diskMs = (line) => (line.includes(".wal") ? 300 : 0.1);
+  assert.ok((await commitMsOf(cluster, follower)) < 5);
+});
+
+testWith({ hasShortSlices: true })(
+  "the time of a commit leaves out the work of others between its slices",
+  async (cluster, t) => {
+    const { leader, sleep } = cluster;
+    await sleep(1000);
+    t.mock.method(leader.time, "nextTurn", () => sleep(50));
+    assert.ok((await commitMsOf(cluster, leader)) < 5);
+  },
+);

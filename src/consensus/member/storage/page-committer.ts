@@ -252,17 +252,14 @@ export class PageCommitter {
   *#commit(): Slices<void> {
     const { time, stopProcess } = this.#options;
     const position = this.#position();
-    const begun = time.now();
-    yield* this.#shrink();
-    const shrunk = time.now();
-    const commit = yield* this.#db.commit();
+    const { ms: rebalanceMs } = yield* timed(this.#shrink(), time);
+    const { ms: spillMs, result: commit } = yield* timed(this.#db.commit(), time);
     if (commit === undefined) {
       this.#durable = position;
       if (this.isCutDue) this.#writing = this.#cut().catch(stopProcess);
       return;
     }
-    const made = { rebalanceMs: shrunk - begun, spillMs: time.now() - shrunk };
-    const writing = this.#store(commit, position, made);
+    const writing = this.#store(commit, position, { rebalanceMs, spillMs });
     this.#writing = writing.catch(stopProcess);
   }
 
@@ -271,8 +268,15 @@ export class PageCommitter {
     const begun = time.now();
     // Entries may be applied before this member has logged them, and a start refuses a page file
     // that is ahead of the log.
-    await pageFile.write(commit, logged());
-    this.#measure(made, time.now() - begun);
+    const logging = logged();
+    let logWaitMs = 0;
+    const waitForLog = async (): Promise<void> => {
+      const from = time.now();
+      await logging;
+      logWaitMs = time.now() - from;
+    };
+    await pageFile.write(commit, waitForLog);
+    this.#measure(made, time.now() - begun - logWaitMs);
     this.#db.committed(commit.txid);
     const hasCompacted = position.compactionOperations > this.#durable.compactionOperations;
     if (hasCompacted) this.compactedTxid = commit.txid;
@@ -296,11 +300,30 @@ export class PageCommitter {
     if (this.#uncleared === range) this.#uncleared = rest;
   }
 
+  /**
+   * Operators take these times for a measure of the database's disk. So they leave out two waits
+   * that etcd's commit does not have: for the log, and for other work between two slices.
+   */
   #measure({ rebalanceMs, spillMs }: Made, writeMs: number): void {
     const { metrics } = this.#options;
     metrics.storage.commitRebalance.observe(rebalanceMs / 1000);
     metrics.storage.commitSpill.observe(spillMs / 1000);
     metrics.storage.commitWrite.observe(writeMs / 1000);
     metrics.storage.commit.observe((rebalanceMs + spillMs + writeMs) / 1000);
+  }
+}
+
+/** Runs sliced work, and measures its slices and its waits for pages, but not its other pauses. */
+function* timed<T>(
+  slices: Slices<T>,
+  time: Pick<TimePort, "now">,
+): Slices<{ readonly result: T; readonly ms: number }> {
+  for (let ms = 0; ; ) {
+    const begun = time.now();
+    const step = slices.next();
+    if (step.done !== true && step.value !== undefined) yield step.value;
+    ms += time.now() - begun;
+    if (step.done === true) return { result: step.value, ms };
+    if (step.value === undefined) yield;
   }
 }

@@ -34,7 +34,7 @@ const RAFT_PLANTS: readonly Plant[] = [
     "pages-before-log",
     "the page file commits entries that the member's own log does not have yet",
     "storage/disk/page-file.ts",
-    "await after;",
+    "await beforeMeta?.();",
     "",
   ),
   plant(
@@ -203,8 +203,8 @@ const STATE_PLANTS: readonly Plant[] = [
     "meta-before-pages",
     "a commit's meta page is written while its pages are not durable",
     "storage/disk/page-file.ts",
-    "      await this.#sync();\n      await after;",
-    "      await after;",
+    "      await this.#sync();\n      await beforeMeta?.();",
+    "      await beforeMeta?.();",
   ),
   plant(
     "sync-before-writes",
