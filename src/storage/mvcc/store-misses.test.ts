@@ -39,6 +39,21 @@ for (const [name, order] of Object.entries(ORDERS)) {
   });
 }
 
+test("a cold compaction asks for the pages of many records at a time", () => {
+  const file = new SlowFile({ prng: new Prng(1), missEvery: 0 });
+  const store = file.openStore();
+  for (let i = 0; i < KEYS; i++) {
+    const txn = store.begin();
+    txn.put(textToBytes("k"), new Uint8Array(5000), 0n);
+    txn.end();
+  }
+  file.commit();
+  store.compact(store.currentRevision);
+  file.cool();
+  assert.equal(file.run(store.runCompaction(() => "usual")).deleted, KEYS - 1);
+  assert.ok(file.loads > 0 && file.loads <= 30, `${file.loads} loads`);
+});
+
 test("the hash of the file keeps its place if a commit is made while it waits for a page", () => {
   const file = new SlowFile({ prng: new Prng(1), missEvery: 0 });
   const put = (key: number) =>

@@ -1,4 +1,5 @@
 import {
+  lookAhead,
   type PageMiss,
   retry,
   SliceBudget,
@@ -10,7 +11,7 @@ import { eachIndex, HistoryRows } from "./history-rows.ts";
 import { hashOfRows, type KvHash, recreatedAt } from "./kv-hash.ts";
 import { packKeys } from "./pack-keys.ts";
 import { packRows } from "./pack-rows.ts";
-import { recordKey, RecordKeys } from "./record-keys.ts";
+import { type RecordId, recordKey, RecordKeys } from "./record-keys.ts";
 import { StoreError } from "../records/errors.ts";
 import { KeyValueReader } from "../records/key-value.ts";
 import { type RecordCounter, sizeOfRecord, storedBytes } from "../records/records-size.ts";
@@ -221,11 +222,12 @@ export class Compactions {
     const lookup = new Lookup(records.tree);
     const pair = new KeyValueReader();
     let [removed, previous] = [0, 0];
-    for (const { main, sub, isTombstone } of keys) {
+    for (const key of keys) {
+      const { main, sub, isTombstone } = key;
       budget.spend(RECORD_COST + Math.min(DISTANT_COST, (main - previous) * SCAN_COST));
       previous = main;
       const bytes = yield* retry(() => {
-        const record = lookup.get(recordKey(main, sub, isTombstone));
+        const record = readRecord(lookup, key, keys);
         if (record === undefined) throw new StoreError(`a record of revision ${main} is missing`);
         pair.read(record);
         count(sizeOfRecord(main, record, pair), -1);
@@ -263,5 +265,16 @@ export class Compactions {
     if (mark === undefined) return undefined;
     checkRevision(mark);
     return readMain(mark);
+  }
+}
+
+/** Throws a PageMiss that also names the pages of the following records. */
+function readRecord(lookup: Lookup, key: RecordId, keys: RecordKeys): Uint8Array | undefined {
+  try {
+    return lookup.get(recordKey(key.main, key.sub, key.isTombstone));
+  } catch (error) {
+    throw lookAhead(error, keys.after(key), ({ main, sub, isTombstone }) =>
+      lookup.get(recordKey(main, sub, isTombstone)),
+    );
   }
 }

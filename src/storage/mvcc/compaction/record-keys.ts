@@ -14,10 +14,12 @@ export function recordKey(main: number, sub: number, isTombstone: boolean): Uint
 /** Most keys take two bytes, so a list with this room for each seldom has to grow. */
 const KEY_BYTES = 4;
 
-interface RecordId {
+export interface RecordId {
   readonly main: number;
   readonly sub: number;
   readonly isTombstone: boolean;
+  /** Where the next key begins in the packed list. */
+  readonly end: number;
 }
 
 /**
@@ -41,12 +43,17 @@ export class RecordKeys {
     this.length++;
   }
 
-  *[Symbol.iterator](): Generator<RecordId> {
-    const reader = new Reader(this.#packed.view());
-    for (let at = 0, main = 0; at < this.length; at++) {
+  [Symbol.iterator](): Generator<RecordId> {
+    return this.after({ main: 0, end: 0 });
+  }
+
+  /** The keys that follow one of this list. */
+  *after(key: Pick<RecordId, "main" | "end">): Generator<RecordId> {
+    const reader = new Reader(this.#packed.view(), key.end);
+    for (let { main } = key; reader.at < reader.end; ) {
       main += reader.uint();
       const rest = reader.uint();
-      yield { main, sub: Math.floor(rest / 2), isTombstone: rest % 2 === 1 };
+      yield { main, sub: Math.floor(rest / 2), isTombstone: rest % 2 === 1, end: reader.at };
     }
   }
 }
