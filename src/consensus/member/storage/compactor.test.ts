@@ -206,6 +206,39 @@ for (const [clients, sliceMs, pauseMs] of [
   });
 }
 
+for (const [lateMs, sliceMs, hasRoom, slices] of [
+  [0, 1, true, 1],
+  [4, 1, true, 1],
+  [12, 1, true, 3],
+  [1000, 1, true, 4],
+  [50, 12, true, 1],
+  [1000, 1, false, 1],
+] as const) {
+  const room = hasRoom ? "" : " before a full commit";
+  test(`a step that is ${lateMs} ms late runs ${slices} slices of ${sliceMs} ms${room}`, async (t) => {
+    const store = newStore();
+    for (let i = 0; i < KEYS; i++) put(store, `key ${i}`);
+    const time = new Turns();
+    let count = 0;
+    const compact = <T>(slice: () => T): { step: T; hasRoom: boolean } => {
+      count++;
+      void time.sleep(sliceMs);
+      put(store, "key");
+      compactor.applied();
+      return { step: slice(), hasRoom };
+    };
+    const compactor = newCompactor(store, time, () => {}, { compact });
+    store.compact(KEYS);
+    await compactor.step(() => {});
+    await time.sleep(lateMs);
+    const sleep = t.mock.method(time, "sleep");
+    await compactor.step(() => {});
+    assert.equal(count - 1, slices);
+    const pauseMs = Math.max(10, 5 * sliceMs);
+    assert.deepEqual(sleep.mock.calls.at(-1)!.arguments, [pauseMs], "the pause of one slice");
+  });
+}
+
 /** A store with a page committer, whose writes end only when the test says so. */
 function onSlowDisk(compactionBatch = 1000) {
   const file = new Map<number, Uint8Array>();

@@ -4,9 +4,10 @@ import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageLoader, TimePort } from "../ports.ts";
 import type { SpaceGauge } from "../space/space-gauge.ts";
 import type { Slicer } from "../work/slices.ts";
-import type { PageCommitter } from "./page-committer.ts";
+import type { CompactedSlice, PageCommitter } from "./page-committer.ts";
 
 type Job = ReturnType<Store["runCompaction"]>;
+type JobStep = ReturnType<Job["next"]>;
 
 /**
  * Compaction slows down while clients write, unless it is urgent. Pauses between batches
@@ -23,6 +24,12 @@ const WRITING_MS = 100;
  * long pause. A write needs several turns, and would otherwise wait for such a slice in each.
  */
 const SLOW_SLICE = { ms: 10, pauseMsMax: 100 };
+/**
+ * On a busy node each step waits for a processor and for a long turn, however short its pause was
+ * meant to be. So a step that comes late goes on with further slices for `share` of its delay, up
+ * to `slicesMax` in all. Requests have had the rest of that time.
+ */
+const LATE = { share: 1 / CALM.slices, slicesMax: 4 };
 /** Older reads and watchers may take seconds, so from `afterMs` on they are polled at intervals. */
 const LONG_WAIT = { afterMs: 20, pauseMs: 10 };
 
@@ -54,6 +61,8 @@ export class Compactor {
   #workMs = 0;
   /** When the last pause after a batch ended, or the compaction began. */
   #batchBegunAt = 0;
+  /** When the next step should begin. Infinity while it waits for the disk, which is no delay. */
+  #stepDueAt = Number.POSITIVE_INFINITY;
   #job: Job | undefined;
   #loader: PageLoader | undefined;
   #isResting = false;
@@ -112,18 +121,17 @@ export class Compactor {
   }
 
   /**
-   * Runs one slice of the compaction, and begins one if none is under way. Unless that was the last
-   * slice, a pause follows, in which requests are served.
+   * Runs one slice of the compaction, or a few if it is late, and begins a compaction if none is
+   * under way. Unless that was the last slice, a pause follows, in which requests are served.
    */
   async step(pausing: () => void): Promise<void> {
     const begun = this.#time.now();
     if (this.#job === undefined) {
-      this.#begunAt = this.#batchBegunAt = begun;
+      this.#begunAt = this.#batchBegunAt = this.#stepDueAt = begun;
       this.#workMs = 0;
       this.#job = this.#store.runCompaction(() => (this.#isUrgent ? "urgent" : "usual"));
     }
-    const job = this.#job;
-    const { step, write } = this.#pages.compact(() => job.next());
+    const { step, write, sliceMs } = this.#runSlices(this.#job, begun);
     const stepMs = this.#time.now() - begun;
     this.#workMs += stepMs;
     this.#metrics.storage.compactionStepMs.observe(stepMs);
@@ -135,6 +143,7 @@ export class Compactor {
     }
     if (step.value === "indexed") this.#metrics.storage.indexCompactionMs.observe(this.#workMs);
     if (step.value instanceof PageMiss) {
+      if (step.value.isSlow) this.#stepDueAt = Number.POSITIVE_INFINITY;
       // Entries are applied while the page is loaded.
       this.#loader ??= this.#slicer.loader();
       return this.#rest(this.#loader.load(step.value).then(() => write));
@@ -143,11 +152,24 @@ export class Compactor {
     const pauseMs = Math.max(
       step.value === "pinned" && begun - this.#begunAt > LONG_WAIT.afterMs ? LONG_WAIT.pauseMs : 0,
       step.value === "batch" ? this.#endBatch({ mayTakeLong }) : 0,
-      pauseAfterSlice(stepMs, { mayTakeLong }),
+      pauseAfterSlice(sliceMs, { mayTakeLong }),
     );
+    this.#stepDueAt = write === undefined ? begun + stepMs + pauseMs : Number.POSITIVE_INFINITY;
     if (pauseMs > 0) this.#rest(this.#time.sleep(pauseMs).then(() => write));
     else if (write !== undefined) this.#rest(write);
     else await this.#slicer.giveWay(undefined, pausing);
+  }
+
+  /** Returns the last slice, and the time of the first: the step's delay has paid for the others. */
+  #runSlices(job: Job, begun: number): CompactedSlice<JobStep> & { readonly sliceMs: number } {
+    const until = begun + LATE.share * (begun - this.#stepDueAt);
+    let slice = this.#pages.compact(() => job.next());
+    const sliceMs = this.#time.now() - begun;
+    for (let slices = 1; slices < LATE.slicesMax && this.#time.now() < until; slices++) {
+      if (slice.step.value !== undefined || slice.hasRoom !== true) break;
+      slice = this.#pages.compact(() => job.next());
+    }
+    return { ...slice, sliceMs };
   }
 
   #endJob(): void {

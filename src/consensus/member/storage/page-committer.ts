@@ -47,6 +47,14 @@ export interface Position {
   readonly compactionOperations: number;
 }
 
+/** The result of a slice of a compaction. See `PageCommitter.compact`. */
+export interface CompactedSlice<T> {
+  readonly step: T;
+  /** Whether another slice may follow without a call of `maybeCommit` in between. */
+  readonly hasRoom?: boolean;
+  readonly write?: Promise<void> | undefined;
+}
+
 export interface PageCommitterOptions {
   readonly db: Db;
   readonly state: State;
@@ -184,14 +192,14 @@ export class PageCommitter {
    * ended. A compaction changes pages faster than a disk writes them, so without the pause all
    * entries would soon wait in `maybeCommit`, and the log behind a large sync.
    */
-  compact<T>(slice: () => T): { readonly step: T; readonly write?: Promise<void> | undefined } {
+  compact<T>(slice: () => T): CompactedSlice<T> {
     const { pendingBytes: bytesBefore, pendingOperations: operationsBefore } = this.#db;
     const step = slice();
     const { pendingBytes, pendingOperations } = this.#db;
     this.#compactedBytes += pendingBytes - bytesBefore;
     this.compactionOperations += pendingOperations - operationsBefore;
     const roomBytes = this.#compactionRoomBytes;
-    if (this.#compactedBytes < Math.min(COMPACTED.bytes, roomBytes)) return { step };
+    if (this.#compactedBytes < Math.min(COMPACTED.bytes, roomBytes)) return { step, hasRoom: true };
     this.#due = true;
     const shareBytes = Math.min(COMPACTED.factor * this.#clientBytes, roomBytes);
     const isInShare = this.#compactedBytes < shareBytes;
