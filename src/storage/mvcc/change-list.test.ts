@@ -23,6 +23,8 @@ test("changes are views of the stored records, which later writes leave intact",
       assert.ok(value.equals(decodeKeyValue(changes.keyValue(i)).value)),
     );
     assert.equal(bytesToText(changes.key(values.length)), "key");
+    const records = Array.from({ length: changes.length }, (_, i) => changes.keyValue(i));
+    assert.equal(changes.bytes, Buffer.concat(records).length);
     file.commit();
   }
 });

@@ -25,6 +25,8 @@ const CREATE = 2;
  */
 export class ChangeList {
   revision = 0;
+  /** The length of all records together. */
+  bytes = 0;
   #length = 0;
   readonly #tables: Uint32Array[] = [];
   readonly #chunks: Uint8Array[] = [];
@@ -41,7 +43,7 @@ export class ChangeList {
    */
   clear(revision: number): void {
     this.revision = revision;
-    this.#length = 0;
+    this.#length = this.bytes = 0;
     if (this.#tables.length > 1) this.#tables.length = 1;
     while (this.#chunks.length > 0) this.#chunks.pop();
     this.#buffer = undefined;
@@ -92,6 +94,7 @@ export class ChangeList {
     const { buffer } = record;
     if (buffer !== this.#buffer) this.#chunks.push(new Uint8Array(buffer));
     this.#buffer = buffer;
+    this.bytes += record.length;
     const i = this.#length++;
     const index = Math.floor(i / TABLE_ENTRIES);
     if (index === this.#tables.length) {

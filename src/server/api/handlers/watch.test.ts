@@ -38,6 +38,7 @@ class PutHistory implements History {
     return {
       revision,
       length: rows.length,
+      bytes: rows.reduce((sum, { keyValue }) => sum + keyValue.length, 0),
       key: (i) => rows[i]!.key,
       keyValue: (i) => rows[i]!.keyValue,
       isDelete: () => false,

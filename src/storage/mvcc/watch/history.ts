@@ -2,6 +2,8 @@
 export interface Changes {
   readonly revision: number;
   readonly length: number;
+  /** The length of all `keyValue`s together. */
+  readonly bytes: number;
   key(i: number): Uint8Array;
   /** The stored record: a whole KeyValue for a put, a KeyValue with only its key for a delete. */
   keyValue(i: number): Uint8Array;

@@ -436,6 +436,25 @@ test("watchers that start far in the past wait for each other, and share their p
   assert.equal(scan.mock.callCount(), 1);
 });
 
+for (const [what, watch, waits] of [
+  ["a range that starts 9 MiB back waits", { key: "a", end: "b", start: 5 }, true],
+  ["a range that starts 3 MiB back does not wait", { key: "a", end: "b", start: 11 }, false],
+  ["one key, as a lock has, does not wait 12 MiB back", { key: "a", start: 2 }, false],
+] as const) {
+  test(`beside large values, a watcher of ${what}`, () => {
+    const fixture = new Fixture();
+    const value = "x".repeat(1024 * 1024);
+    for (let i = 0; i < 12; i++) fixture.apply({ put: "large", value });
+    fixture.apply({ put: "a" });
+    fixture.hub.pendingWatchers.gather = () => {};
+    fixture.watch(watch);
+    const atOnce = fixture.settle();
+    fixture.hub.pendingWatchers.admit();
+    const events = ["0 @14: 14 put a="];
+    assert.deepEqual([atOnce, fixture.settle()], waits ? [[], events] : [events, []]);
+  });
+}
+
 test("a pass makes no events for a watcher that has them already", () => {
   const fixture = new Fixture();
   for (let i = 0; i < 50; i++) fixture.apply({ put: "a" });

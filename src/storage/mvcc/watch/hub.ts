@@ -130,6 +130,7 @@ export class WatchHub {
     const { revision } = changes;
     assert(revision > this.#revision, "a revision is published twice or out of order");
     this.#revision = revision;
+    this.pendingWatchers.published(changes);
     if (this.#synced.size === 0) return;
     if (changes.length > PUBLISH_CHANGES_MAX) return this.#allFallBehind(revision);
     const { events, missed } = gatherEvents(changes, this.#synced, this.#history);

@@ -196,6 +196,7 @@ function changesOf(revision: number, rows: readonly Row[]): Changes {
   return {
     revision,
     length: rows.length,
+    bytes: rows.reduce((sum, row) => sum + encodeRow(row).length, 0),
     key: (i) => textToBytes(rows[i]!.key),
     keyValue: (i) => encodeRow(rows[i]!),
     isDelete: (i) => rows[i]!.pair === undefined,
