@@ -106,7 +106,6 @@ const WITH_MUCH_WORK: readonly string[] = [
   "src/storage/archive/objects.test.ts",
   "src/storage/disk/page-damage.test.ts",
   "src/storage/disk/page-file.test.ts",
-  "src/storage/disk/prefetch/prefetch.test.ts",
   "src/storage/disk/slow-reads/file-loader.test.ts",
   "src/storage/disk/wal-faults.test.ts",
   "src/storage/mvcc/store-large.test.ts",

@@ -1,6 +1,6 @@
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { DamageError, type Slices, systemErrorText } from "../../common/base/index.ts";
+import { DamageError, systemErrorText } from "../../common/base/index.ts";
 import { EXIT, Exit } from "../../common/command-line/index.ts";
 import { cannotSyncDirectory, flagsToSync } from "../../common/system/index.ts";
 import { sleep } from "../../common/timers/index.ts";
@@ -13,14 +13,12 @@ import {
   lockFile,
   nodeFileIo,
   PageFile,
-  prefetching,
   readOnlyFileIo,
   runSlices,
 } from "../../storage/disk/index.ts";
 import { RevisionError, StoreError } from "../../storage/mvcc/index.ts";
 import { WalError } from "../../storage/wal/index.ts";
 import { Unsupported } from "../../state/apply/index.ts";
-import { machinePrefetch } from "../../server/process/index.ts";
 import type { Utl } from "./utl.ts";
 
 const LOCK_RETRY_MS = 100;
@@ -93,18 +91,9 @@ export async function changeDatabase<T>(
   );
   return withFile(file, async () => {
     const db = await openDb(file, CANNOT_OPEN);
-    await readWhole({ file, db }, db.recoverFreePages());
+    await runSlices(file, db.recoverFreePages());
     return use({ file, db, bytesRead });
   });
-}
-
-/** Runs work that reads all pages of a database, which may not be in the system's cache. */
-export function readWhole(
-  opened: Pick<OpenDatabase, "file" | "db">,
-  work: Slices<void>,
-  onSlice?: () => void,
-): Promise<void> {
-  return runSlices(opened.file, prefetching(opened, work, machinePrefetch()), onSlice);
 }
 
 function openFile(

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { bytesToText, crc32c, quoteBytes, textToBytes } from "../../common/base/index.ts";
 import { EXIT, Exit, type Progress } from "../../common/command-line/index.ts";
-import { withPages } from "../../storage/disk/index.ts";
+import { runSlices, withPages } from "../../storage/disk/index.ts";
 import { isTombstone, KeyValueReader, readMain, StoreError } from "../../storage/mvcc/index.ts";
 import { checkStoredRevision } from "../../state/apply/index.ts";
-import { type OpenDatabase, readDatabase, readWhole } from "./database.ts";
+import { type OpenDatabase, readDatabase } from "./database.ts";
 import { KeyCount } from "./key-count.ts";
 import type { Utl } from "./utl.ts";
 
@@ -45,7 +45,7 @@ async function checkIntegrity(utl: Utl, opened: OpenDatabase, progress: Progress
   const metas = await opened.file.readMetas();
   const check = opened.db.check();
   const showProgress = () => progress.update(opened.bytesRead());
-  await readWhole(opened, check.run(), showProgress);
+  await runSlices(opened.file, check.run(), showProgress);
   const { problems, flaws } = check;
   if (problems.length === 0 && flaws.length > 0) {
     progress.clear();

@@ -143,9 +143,7 @@ async function readState(
   const { host, snapshots, checkPeers } = options;
   const parts = { ...options.parts, ids };
   const { config, logger } = parts;
-  const { db, state } = await readingPages(pageFile.path, () =>
-    openState(pageFile, parts, host.prefetch),
-  );
+  const { db, state } = await readingPages(pageFile.path, () => openState(pageFile, parts));
   if (standing !== undefined && !isOver(standing, db)) throw new DamagedError(standing);
   refuseVersions(state, config);
   refuseGap(state, log, { database: pageFile.path, log: dir.wal });

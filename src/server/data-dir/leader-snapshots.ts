@@ -1,5 +1,10 @@
 import type { Snapshot } from "../../wire/proto/index.ts";
-import type { PageFiles, SnapshotFiles } from "../../storage/disk/index.ts";
+import {
+  NEVER_BLOCKING,
+  type PageFiles,
+  ReadThreads,
+  type SnapshotFiles,
+} from "../../storage/disk/index.ts";
 import { Audit, isOfOlderRelease, Unsupported } from "../../state/apply/index.ts";
 import type { ReceivedFile, ReceivedPort, ReceivedState } from "../../consensus/member/index.ts";
 import type { Host } from "../process/index.ts";
@@ -38,16 +43,15 @@ export class LeaderSnapshots implements ReceivedPort {
     const { config, logger } = parts;
     const { index } = snapshot.meta;
     const file = await openPageFile(snapshots.databasePath(index), { config, host });
-    // The member serves meanwhile, so its own reads and its log need most of the threads.
-    const prefetch = host.prefetch && {
-      ...host.prefetch,
-      threads: Math.ceil(host.prefetch.threads / 4),
-      isServing: true,
-    };
+    if (host.reads !== undefined) {
+      // The member serves meanwhile, and a disk can begin to hang at any of these many reads. They
+      // run one at a time, and do not queue with those of requests.
+      file.useThreads(new ReadThreads({ poolThreads: 1, pace: NEVER_BLOCKING }, host.time));
+    }
     try {
       const { db, state } = await readingPages(
         file.path,
-        () => openState(file, parts, prefetch),
+        () => openState(file, parts),
         LEADERS_FAULT,
       );
       await mendPageFile(file, db, logger);

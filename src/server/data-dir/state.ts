@@ -1,12 +1,7 @@
 import { formatBytes } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
-import {
-  defragment,
-  type PageFile,
-  prefetching,
-  type PrefetchOptions,
-} from "../../storage/disk/index.ts";
+import { defragment, type PageFile } from "../../storage/disk/index.ts";
 import type { ChangeList } from "../../storage/mvcc/index.ts";
 import { assembleState, readState, type State } from "../../state/apply/index.ts";
 import { Slicer, type TimePort } from "../../consensus/member/index.ts";
@@ -58,15 +53,11 @@ const TRUSTED_ONCE =
 export async function openState(
   pageFile: PageFile,
   parts: StateParts,
-  prefetch: PrefetchOptions | undefined,
 ): Promise<{ readonly db: Db; readonly state: State }> {
   const db = await pageFile.openDb();
-  const state = newState(db, parts);
-  const onError = (error: unknown): void =>
-    parts.logger.info("stopped prefetching the database file", { path: pageFile.path, error });
-  let work = readState(state, db);
-  if (prefetch) work = prefetching({ file: pageFile, db }, work, { ...prefetch, onError });
-  await Slicer.alone({ time: parts.time, pageFile }).run(work);
+  const slicer = Slicer.alone({ time: parts.time, pageFile });
+  const state = await slicer.retry(() => newState(db, parts));
+  await slicer.run(readState(state, db));
   if (!db.hasChecksum) parts.logger.info(TRUSTED_ONCE, { path: pageFile.path });
   return { db, state };
 }

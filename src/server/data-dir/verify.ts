@@ -6,7 +6,6 @@ import {
   type DataDir,
   openLocked,
   PageFile,
-  prefetching,
   readOnlyFileIo as io,
   readWal,
   runSlices,
@@ -16,7 +15,6 @@ import {
 } from "../../storage/disk/index.ts";
 import { storedRevisionOf } from "../../storage/mvcc/index.ts";
 import { storedIndexOf } from "../../state/apply/index.ts";
-import { machinePrefetch } from "../process/index.ts";
 import { namingDamage, readingPages } from "./damage.ts";
 import { isOver, readRecord } from "./damage-record.ts";
 import { DamagedError, refuseGap } from "./refusals.ts";
@@ -96,8 +94,7 @@ async function verifyDatabase(path: string, options: VerifyOptions): Promise<Ver
       if (await file.isBlank()) throw new DamageError("database", "the file is empty");
       const db = await file.openDb();
       const check = db.check();
-      const work = prefetching({ file, db }, check.run(), machinePrefetch());
-      await runSlices(file, work, () => progress.update(check.pagesRead * db.pageSize));
+      await runSlices(file, check.run(), () => progress.update(check.pagesRead * db.pageSize));
       if (check.problems.length > 0) throw new DamageError("database", check.problems[0]!);
       const position = { revision: storedRevisionOf(db), storedIndex: storedIndexOf(db) };
       return {

@@ -1,17 +1,13 @@
-import { existsSync } from "node:fs";
-import { freemem } from "node:os";
 import { wallMs } from "../../common/observe/index.ts";
 import {
   type FileIo,
   lockFile,
   nodeFileIo,
   PAGE_GROWTH_BYTES,
-  type PrefetchOptions,
   type ReadThreadsOptions,
 } from "../../storage/disk/index.ts";
 import { SEGMENT_BYTES } from "../../storage/wal/index.ts";
 import type { CpuPort, TimePort } from "../../consensus/member/index.ts";
-import { cgroupReclaimBytes, heldBytes } from "./memory.ts";
 import { loopTime } from "./time.ts";
 
 /** Files, time and random numbers for a member. A simulation passes its own. */
@@ -32,29 +28,11 @@ export interface Host {
   readonly pageGrowthBytes: number;
   /** Lets a member that serves read pages in threads. Without it, all these reads block. */
   readonly reads?: ReadThreadsOptions;
-  /** Lets a member prefetch a page file that it opens. */
-  readonly prefetch?: PrefetchOptions;
 }
 
 /** The size of libuv's thread pool. It is 4 if the sources are run without the launcher. */
 export function poolThreads(env: NodeJS.ProcessEnv): number {
   return Math.max(1, Number.parseInt(env["UV_THREADPOOL_SIZE"] ?? "4", 10) || 1);
-}
-
-/**
- * How this process can prefetch a page file. It is no part of `machine`, because it reads `/proc`,
- * which the permissions of Node and Deno may forbid to a test server.
- */
-export function machinePrefetch(): PrefetchOptions {
-  return {
-    // `process.availableMemory` would count the cgroup's cached pages as used.
-    roomBytes: () => Math.min(freemem(), cgroupReclaimBytes() - heldBytes()),
-    threads: Math.ceil(poolThreads(process.env) / 3),
-    // The global `performance` is a getter, which would cost as much as the clock does.
-    now: performance.now.bind(performance),
-    // Only a Linux that has this file counts what a process reads from disks.
-    ...(existsSync("/proc/self/io") && { diskReads: () => process.resourceUsage().fsRead }),
-  };
 }
 
 /** The real files, clock and random numbers of this process. */

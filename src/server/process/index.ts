@@ -6,7 +6,7 @@ export { loopCpu } from "./cpu.ts";
 export { collectGarbage, favour, settleEngine } from "./engine.ts";
 export { purgeWarning } from "./etcd-package.ts";
 export { heapLimit, heapUsedBytes } from "./heap.ts";
-export { type Host, machine, machinePrefetch, poolThreads } from "./host.ts";
+export { type Host, machine, poolThreads } from "./host.ts";
 export { commandPath, serverArguments } from "./installation.ts";
 export { checkMachine, connectionLimit } from "./machine-checks.ts";
 export { cgroupLimitBytes, MemoryGauge } from "./memory.ts";

@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
-import { cgroupLimitBytes, cgroupReclaimBytes, MemoryGauge } from "./memory.ts";
+import { cgroupLimitBytes, MemoryGauge } from "./memory.ts";
 
 const MIB = 1024 * 1024;
 const made: string[] = [];
@@ -70,19 +70,13 @@ for (const { why, files, limit } of limits) {
   test(why, () => assert.equal(cgroupLimitBytes(rootWith(files)), limit));
 }
 
-test("memory.high bounds the system's cache, but is no hard limit", () => {
-  for (const [high, bytes] of [
-    ["1048576", MIB],
-    ["max", 2 * MIB],
-  ] as const) {
-    const root = rootWith({
-      "proc/self/cgroup": "0::/a/b\n",
-      "sys/fs/cgroup/a/b/memory.max": "2097152\n",
-      "sys/fs/cgroup/a/memory.high": `${high}\n`,
-    });
-    assert.equal(cgroupReclaimBytes(root), bytes);
-    assert.equal(cgroupLimitBytes(root), 2 * MIB);
-  }
+test("memory.high is no hard limit", () => {
+  const root = rootWith({
+    "proc/self/cgroup": "0::/a/b\n",
+    "sys/fs/cgroup/a/b/memory.max": "2097152\n",
+    "sys/fs/cgroup/a/memory.high": "1048576\n",
+  });
+  assert.equal(cgroupLimitBytes(root), 2 * MIB);
 });
 
 test("heavy requests are refused before light ones, and both come back", () => {

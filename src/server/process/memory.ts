@@ -352,7 +352,7 @@ function budgetOf(limitBytes: number): MemoryBudget {
  * Bytes of this process that the system cannot reclaim. Pages of files do not count (Node.js's own
  * program is the largest): the system drops them when memory is short and reads them again.
  */
-export function heldBytes(): number {
+function heldBytes(): number {
   const status = polledKernelText("/proc/self/status");
   let bytes = 0;
   for (const [, kib] of status.matchAll(/^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm)) {
@@ -369,15 +369,7 @@ const LIMIT_BYTES_MAX = 2 ** 60;
  * way from its own group to the root, under either version of the interface; infinite without one.
  */
 export function cgroupLimitBytes(root = "/"): number {
-  return leastLimit(["memory.max", "memory.limit_in_bytes"], root);
-}
-
-/** The use above which the system drops this process's cached pages. `memory.high` counts, too. */
-export function cgroupReclaimBytes(root = "/"): number {
-  return Math.min(cgroupLimitBytes(root), leastLimit(["memory.high"], root));
-}
-
-function leastLimit(names: readonly string[], root: string): number {
+  const names = ["memory.max", "memory.limit_in_bytes"];
   const limits = cgroupFolders("memory", root)
     .flatMap((folder) => names.map((name) => `${folder}/${name}`))
     // This runs each second, and the error for a missing file costs more than all the rest.

@@ -28,7 +28,6 @@ import {
   connectionLimit,
   loopCpu,
   machine,
-  machinePrefetch,
   poolThreads,
   MemoryGauge,
   passwordThreads,
@@ -252,7 +251,7 @@ async function openServer(
   await guard.read(dir.wal);
   const directoryId = (): string | undefined => guard.directoryId;
   const reads = { poolThreads: poolThreads(process.env) };
-  const host = { ...machine(), cpu: loopCpu, reads, prefetch: machinePrefetch() };
+  const host = { ...machine(), cpu: loopCpu, reads };
   // Loading a store makes garbage, and the member's own timers do not run yet.
   const timers: Timer[] = [];
   memory.watch((ms, work) => timers.push(every(ms, work).unref()));

@@ -58,6 +58,7 @@ export function readState(state: State, db: Db): Slices<void> {
 
 function* readBuckets(state: State, db: Db): Slices<void> {
   yield* retry(() => checkStoredRevision(db));
+  yield* state.store.preload();
   yield* retry(() => state.members.restore());
   yield* state.auth.restore();
   yield* state.lessor.restore();

@@ -6,7 +6,7 @@ import { setU64 } from "./meta.ts";
 import { Node } from "./node.ts";
 import { ELEMENT_BYTES, LEAF_PAGE, PAGE_HEADER_BYTES, pageCount, pageFlags, u64 } from "./page.ts";
 import { type Pager } from "./pager.ts";
-import { type PlaceListener } from "./places.ts";
+import { type PairListener, type PlaceListener } from "./places.ts";
 import { fillPage, type Spill } from "./spill.ts";
 import { Tree } from "./tree.ts";
 
@@ -83,6 +83,20 @@ export class Bucket {
    */
   cursor(options?: { passing: boolean }): Cursor {
     return new Cursor(this.tree, options);
+  }
+
+  /**
+   * Runs the walk of `Db.recoverFreePages` from within its `reading`, and calls `take` for each
+   * pair of this bucket, in the order of the file. `take` must read nothing. The leaves of the
+   * other buckets stay in memory until `reading` ends (`Sweep.kept`).
+   *
+   * Results in the numbers of the calls, counted from 0, in the order of their keys. Results in
+   * undefined, without any call, if there is no such walk, or the bucket is inline or changed.
+   */
+  *sweep(take: PairListener): Slices<Iterable<number> | undefined> {
+    const { pager, root, changed } = this.tree;
+    if (pager.sweep?.state !== "new" || typeof root !== "number" || changed) return undefined;
+    return yield* pager.sweep.read(root, take);
   }
 
   /**

@@ -2,5 +2,5 @@
 
 export const ROW_COST = 60;
 export const PAGE_COST = 2000;
-/** The cost of a call of a `PlaceListener`. */
+/** The cost of a call of a `PlaceListener` or a `PairListener`. */
 export const PLACE_COST = 2000;

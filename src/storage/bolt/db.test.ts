@@ -8,7 +8,6 @@ import {
   compareBytes,
   copyBytes,
   hexToBytes,
-  retry,
   SLICE,
   textToBytes,
 } from "../../common/base/index.ts";
@@ -463,31 +462,6 @@ test("free pages are found by the first pages of runs alone", () => {
   const reopened = file.open(source);
   finish(source, reopened.recoverFreePages());
   assert.equal(reopened.freePages, db.freePages);
-});
-
-test("the search for free pages skips the leaves that a passing cursor has read", () => {
-  const file = new MemoryFile(1024);
-  const db = file.open();
-  for (let number = 1; number < 300; number++) {
-    db.bucket("b").put(keyOf(number), valueOf(number, number % 20 === 0 ? 5000 : 600));
-  }
-  committed(file, db);
-  db.bucket("b").delete(keyOf(20));
-  committed(file, db);
-  const walked: Uint8Array[] = [];
-  const source: PageSource = {
-    read: (id) => file.read(id),
-    readBriefly: (id) => walked[walked.push(file.read(id)!) - 1],
-  };
-  const reopened = file.open(source);
-  const reading = retry(() => {
-    const cursor = reopened.bucket("b").cursor({ passing: true });
-    for (let found = cursor.first(); found; found = cursor.next());
-    walked.length = 0;
-  });
-  finish(source, reopened.recoverFreePages(reading));
-  assert.equal(reopened.freePages, db.freePages);
-  assert.equal(walked.filter(isLeafPage).length, 1, "the cursor has cached the first leaf");
 });
 
 test("a database that became another has its file; handles of before have the old one", () => {

@@ -133,9 +133,9 @@ export class Db {
 
   /**
    * Finds the free pages of an opened file by walking its trees. Must run before the first commit.
-   * `reading` runs first, and the walk skips the leaves that its passing cursors have read. So a
-   * start reads a large file once. What it has read may be used only if this ends without an
-   * error, because the checksum of the file is compared last.
+   * `reading` runs first, and can share the walk by `Bucket.sweep`. So a start reads a large file
+   * once. What it has read may be used only if this ends without an error, because the checksum of
+   * the file is compared last.
    */
   *recoverFreePages(reading: Iterable<PageMiss | undefined> = []): Slices<void> {
     if (this.#freelist !== undefined) {

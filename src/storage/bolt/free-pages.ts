@@ -7,7 +7,8 @@ import { FreePages } from "./freelist.ts";
 import { type Meta, NO_FREELIST } from "./meta.ts";
 import { pageOverflow } from "./page.ts";
 import { type Pager } from "./pager.ts";
-import { Walk } from "./check/walk.ts";
+import { type Walk } from "./check/walk.ts";
+import { Sweep } from "./sweep.ts";
 
 /**
  * Finds the pages that a commit does not use, and the flaws of the others, whose checksums and runs
@@ -18,35 +19,31 @@ export function* findFreePages(
   meta: Meta,
   reading: Iterable<PageMiss | undefined>,
 ): Slices<{ readonly free: FreePages; readonly flaws: Flaw[] }> {
-  const walk = new Walk(pager, {
-    root: meta.root,
-    checksKeys: false,
-    report: (problem) => {
-      throw problem;
-    },
-    onPage: (page) => pager.runs.add(page),
-  });
-  pager.onBriefRead = (page) => walk.noteLeaf(page);
+  const sweep = (pager.sweep = new Sweep(pager, meta.root));
   try {
     yield* reading;
   } catch (error) {
+    // This is the walk's own error.
+    if (sweep.state === "begun") throw error;
     // A damaged file can mislead a reader in many ways. The walk names the cause.
     try {
-      yield* finishWalk(pager, walk, meta);
+      yield* finishWalk(pager, sweep, meta);
     } catch (cause) {
       // DamageError would mean that only the total is wrong, which the operator may accept.
       throw cause instanceof DamageError ? new BoltError(cause.message, { cause: error }) : cause;
     }
     throw error;
   } finally {
-    pager.onBriefRead = undefined;
+    pager.sweep = undefined;
   }
-  yield* finishWalk(pager, walk, meta);
+  yield* finishWalk(pager, sweep, meta);
+  const { walk } = sweep;
   return { free: new FreePages(unused(walk.used, meta.sizeInPages)), flaws: walk.flaws };
 }
 
-function* finishWalk(pager: Pager, walk: Walk, meta: Meta): Slices<void> {
-  yield* walk.run();
+function* finishWalk(pager: Pager, sweep: Sweep, meta: Meta): Slices<void> {
+  const { walk } = sweep;
+  yield* sweep.run();
   if (meta.freelist !== NO_FREELIST) yield* dropStoredFreelist(pager, walk, meta.freelist);
   yield* pager.source.checksums?.begin(walk.used, meta) ?? [];
 }

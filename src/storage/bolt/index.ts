@@ -15,7 +15,6 @@ export { MemoryFile } from "./memory-file.ts";
 export { bothMetas, type Meta, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";
 export { isLeafPage, KEY_BYTES_MAX, pageOverflow } from "./page.ts";
 export { type PageSource } from "./pager.ts";
-export { type FilePlace } from "./places.ts";
-export { bucketRootPages, childPages } from "./references.ts";
+export { type FilePlace, type PairListener } from "./places.ts";
 export { type Space } from "./space/shrink.ts";
 export { type PageWrite } from "./spill.ts";

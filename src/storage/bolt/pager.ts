@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, Loan, PageMiss, spareMemory } from "../../common/base/index.ts";
+import { EMPTY_BYTES, Loan, PageMiss, type Slices, spareMemory } from "../../common/base/index.ts";
 import type { PageChecksums } from "./checksums.ts";
 import { BoltError } from "./errors.ts";
 import {
@@ -12,7 +12,7 @@ import {
   pageId,
   pageOverflow,
 } from "./page.ts";
-import { Places } from "./places.ts";
+import { type PairListener, Places } from "./places.ts";
 import { Runs } from "./runs.ts";
 
 /** A cache over the file. Each read may throw a PageMiss that says what the source must load. */
@@ -22,6 +22,8 @@ export interface PageSource {
    * to date, and stores their total.
    */
   readonly checksums?: PageChecksums;
+  /** The limit of the source's cache. */
+  readonly cacheBytes?: number;
   /**
    * The bytes of the `1 + overflow` pages from page `id` on; undefined when they are not in memory.
    * The returned bytes must never change, so they cannot be those of a `Commit`.
@@ -43,6 +45,13 @@ export interface PageSource {
   readExactly?(offset: number, length: number): Uint8Array | undefined;
   /** The page has left the tree, so a cache should not keep it. */
   evict?(id: number): void;
+}
+
+/** What the pager and the buckets need of `Sweep`. */
+interface FileSweep {
+  readonly state: "new" | "begun" | "done";
+  readonly kept: ReadonlyMap<number, Uint8Array>;
+  read(root: number, take: PairListener): Slices<Iterable<number>>;
 }
 
 /** The size of the chunks in which memory for new keys and values is allocated. */
@@ -92,8 +101,8 @@ export class Pager {
    * of the earlier ones.
    */
   briefReads = 0;
-  /** Called with each result of `readBriefly`. */
-  onBriefRead: ((page: Uint8Array) => void) | undefined;
+  /** Set while `Db.recoverFreePages` runs its `reading`. */
+  sweep: FileSweep | undefined;
 
   /** The memory that `reserve` has taken in this transaction, and the chunk that it fills. */
   #borrowed: Uint8Array[] = [];
@@ -116,7 +125,7 @@ export class Pager {
    */
   read(id: number): Uint8Array {
     this.checkReference(id);
-    return this.#checked(this.source.read(id), id);
+    return this.sweep?.kept.get(id) ?? this.#checked(this.source.read(id), id);
   }
 
   /** As `read`, but the result is valid only until the next brief read. */
@@ -124,9 +133,7 @@ export class Pager {
     this.briefReads++;
     if (this.source.readBriefly === undefined) return this.read(id);
     this.checkReference(id);
-    const page = this.#checked(this.source.readBriefly(id), id);
-    this.onBriefRead?.(page);
-    return page;
+    return this.sweep?.kept.get(id) ?? this.#checked(this.source.readBriefly(id), id);
   }
 
   #checked(page: Uint8Array | undefined, id: number): Uint8Array {

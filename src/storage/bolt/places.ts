@@ -21,6 +21,9 @@ export interface FilePlace {
 /** Learns where a commit puts a key. Key and value are views, valid during the call. */
 export type PlaceListener = (key: Uint8Array, value: Uint8Array, place: FilePlace) => void;
 
+/** As `PlaceListener`, for all pairs: only some have a place. */
+export type PairListener = (key: Uint8Array, value: Uint8Array, place?: FilePlace) => void;
+
 /**
  * Reads a value by its place: one read of its own bytes, without a descent. A place is only a hint,
  * and may be kept for any time. The bytes at a place cannot prove that it is still right: a freed

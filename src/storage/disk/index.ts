@@ -30,7 +30,7 @@ export { makeDirectories } from "../../common/files/index.ts";
 export { MemoryFiles } from "./memory-files.ts";
 export { mend } from "./mend.ts";
 export { PageFiles } from "./page-files.ts";
-export { prefetching, type PrefetchOptions } from "./prefetch/prefetch.ts";
+export { NEVER_BLOCKING } from "./slow-reads/read-pace.ts";
 export { ReadThreads, type ReadThreadsOptions } from "./slow-reads/read-threads.ts";
 export { SnapshotFiles, type SnapshotFilesOptions } from "./snapshot-files.ts";
 export {

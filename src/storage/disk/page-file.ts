@@ -22,7 +22,7 @@ import {
   writeFully,
 } from "./file-io.ts";
 import { openLocked } from "./lock.ts";
-import { PageReader, type ReadTimer } from "./page-reader.ts";
+import { PageReader } from "./page-reader.ts";
 import { FileLoader } from "./slow-reads/file-loader.ts";
 import type { ReadThreads } from "./slow-reads/read-threads.ts";
 
@@ -282,10 +282,6 @@ export class PageFile {
   useThreads(threads: ReadThreads): void {
     this.#threads = threads;
     this.#reader.useThreads(threads);
-  }
-
-  timeReads(timer: ReadTimer | undefined): void {
-    this.#reader.timer = timer;
   }
 
   /** A loader for one piece of work. Urgent reads do not queue behind the others. */

@@ -35,19 +35,13 @@ export interface ReadableFile {
   readonly checksums: PageChecksums;
 }
 
-/** Learns how long each blocking read of the file has taken. */
-export interface ReadTimer {
-  readonly now: () => number;
-  readonly onRead: (offset: number, bytes: number, tookMs: number) => void;
-}
-
 /**
  * Reads pages through a bounded cache. While a commit is written, its pages are read from memory.
  * A missing page is read at once, which blocks. After `useThreads`, a read that may not block
  * throws PageMiss instead. A page from the file with a wrong checksum causes a BoltError.
  */
 export class PageReader implements PageSource {
-  timer: ReadTimer | undefined;
+  readonly cacheBytes: number;
   readonly #file: ReadableFile;
   readonly #io: FileIo;
   readonly #cache: PageCache;
@@ -70,6 +64,7 @@ export class PageReader implements PageSource {
   constructor(file: ReadableFile, options: { readonly io: FileIo; readonly cacheBytes: number }) {
     this.#file = file;
     this.#io = options.io;
+    this.cacheBytes = options.cacheBytes;
     this.#cache = new PageCache(options.cacheBytes);
     this.#keptBytesMax = Math.min(KEPT.bytes, options.cacheBytes * KEPT.share);
   }
@@ -241,7 +236,6 @@ export class PageReader implements PageSource {
     const { length } = bytes;
     const threads = this.#loaded?.threads;
     const begun = threads?.time.now() ?? 0;
-    const timedFrom = this.timer?.now() ?? 0;
     let done = 0;
     try {
       // After a close, the system may have given the descriptor's number to another file.
@@ -257,7 +251,6 @@ export class PageReader implements PageSource {
       throw new DiskError({ path, offset: offset + done, doing: "read", cause });
     }
     threads?.blocked(begun, length);
-    this.timer?.onRead(offset, length, this.timer.now() - timedFrom);
   }
 
   /** Length of a page with its overflow, by its first page. */

@@ -21,7 +21,8 @@ interface Pin {
 
 /** What the parts of the store share: revisions, index and records. */
 export class StoreState {
-  readonly index = new KeyIndex();
+  /** Only `restore.ts` replaces it. */
+  index = new KeyIndex();
   counters = new StoreCounters();
   /** Records by revision key. Each is an encoded KeyValue. */
   readonly records: Bucket;

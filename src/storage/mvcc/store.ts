@@ -16,7 +16,7 @@ import { measureUsage, type Usage } from "./range/usage.ts";
 import { keyValueBytes } from "./records/key-value.ts";
 import { RecordScan } from "./records/record-scan.ts";
 import type { RecordCounter } from "./records/records-size.ts";
-import { restore } from "./restore.ts";
+import { loadRows, restore } from "./restore.ts";
 import { NO_ROW } from "./key-index/row-slab.ts";
 import { type RevisionRefusal, StoreState } from "./store-state.ts";
 import { WriteTxn } from "./txn.ts";
@@ -41,6 +41,8 @@ export class Store {
   readonly #changes = new ChangeList();
   #compactions: Compactions;
   #open: WriteTxn | undefined;
+  /** The rows that `preload` has left for `restore`. */
+  #loaded: Iterable<number> | undefined;
 
   /** Call `restore` before anything else. `compactionBatch`: records of one batch. */
   constructor(options: { key: Bucket; meta: Bucket; compactionBatch?: number }) {
@@ -49,11 +51,21 @@ export class Store {
   }
 
   /**
+   * Reads the records ahead of `restore`. While a file is opened, that brings the other buckets
+   * into memory (`Bucket.sweep`), so it should come before they are read.
+   */
+  *preload(): Slices<void> {
+    this.#loaded = yield* loadRows(this.#state);
+  }
+
+  /**
    * Builds the index from the records. Then calls `attach` for each key that has a lease; the
    * leases must exist by then. The key is a view.
    */
-  restore(attach: (key: Uint8Array, lease: bigint) => void): Slices<void> {
-    return restore(this.#state, this.#compactions, attach, this.onCount);
+  *restore(attach: (key: Uint8Array, lease: bigint) => void): Slices<void> {
+    const loaded = this.#loaded ?? (yield* loadRows(this.#state));
+    this.#loaded = undefined;
+    yield* restore(this.#state, this.#compactions, loaded, { attach, count: this.onCount });
   }
 
   /**

@@ -1,7 +1,7 @@
 import { EXIT, Exit, intFlag, UsageError } from "../../../common/command-line/index.ts";
 import { runSlices, withPages } from "../../../storage/disk/index.ts";
 import { type KvHash, Store } from "../../../storage/mvcc/index.ts";
-import { type OpenDatabase, readDatabase, readWhole, waitForLock } from "../database.ts";
+import { type OpenDatabase, readDatabase, waitForLock } from "../database.ts";
 import { define } from "../define.ts";
 import type { Utl } from "../utl.ts";
 
@@ -46,7 +46,7 @@ function hashFile(utl: Utl, path: string, revision: number): Promise<KvHash> {
     const buckets = () => ({ key: db.bucket("key"), meta: db.bucket("meta") });
     const store = new Store(await withPages(file, buckets));
     const attachNone = () => {};
-    await readWhole({ file, db }, db.recoverFreePages(store.restore(attachNone)));
+    await runSlices(file, db.recoverFreePages(store.restore(attachNone)));
     const hash = await runSlices(file, store.hashKv(revision));
     if (typeof hash === "string") throw new Exit(EXIT.error, REFUSALS[hash]);
     return hash;

@@ -174,6 +174,47 @@ test("a file with a broken key in a branch still opens, and gives all its keys i
   assert.equal(hashOf(db), hashOf(SOUND.open()));
 });
 
+test("problems are listed in the order of the keys, and not of the file", () => {
+  const source = imageOf(PAGE_BYTES, function* (db) {
+    yield* fill(db);
+    for (const number of [450, 470]) yield db.bucket("key").put(keyOf(number), keyOf(0));
+  });
+  const branch = source.page(childPage(source.page(rootOfKey(source)), 0));
+  const leaves = Array.from({ length: pageCount(branch) }, (_, i) => childPage(branch, i));
+  assert.notDeepEqual(
+    leaves,
+    leaves.toSorted((a, b) => a - b),
+  );
+  for (const leaf of leaves) view(source.page(leaf)).setUint16(8, 3, true);
+  assert.deepEqual(
+    problemsOf(source).map((problem) => Number(problem.split(" ")[1])),
+    leaves,
+  );
+});
+
+test("a tree with leaves at different depths opens, and a sweep gives all its keys in order", () => {
+  for (const child of [0, 1]) {
+    const source = copyOfSound();
+    const root = source.page(rootOfKey(source));
+    view(root).setUint32(24 + 16 * child, childPage(source.page(childPage(root, child)), 0), true);
+    const db = source.open();
+    const swept: Uint8Array[] = [];
+    const scanned: Uint8Array[] = [];
+    const sweeping = function* (): Slices<void> {
+      const taken: Uint8Array[] = [];
+      const calls = yield* db.bucket("key").sweep((key) => taken.push(Uint8Array.from(key)));
+      for (const call of calls!) swept.push(taken[call]!);
+    };
+    finish(source, db.recoverFreePages(sweeping()));
+    finish(
+      source,
+      readingKeys(db, (key) => scanned.push(Uint8Array.from(key))),
+    );
+    assert.ok(scanned.length > 500);
+    assert.deepEqual(swept, scanned);
+  }
+});
+
 function readingKeys(db: Db, look: (key: Uint8Array) => void): Slices<void> {
   return retry(() => {
     const cursor = db.bucket("key").cursor({ passing: true });

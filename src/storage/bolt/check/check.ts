@@ -15,6 +15,7 @@ import {
 } from "../page.ts";
 import { type Pager } from "../pager.ts";
 import { ROW_COST } from "../costs.ts";
+import { indexesTo, type Visit } from "./page-queue.ts";
 import { Walk } from "./walk.ts";
 
 /** The most problems that a check reports. Further ones are dropped. */
@@ -32,6 +33,8 @@ const COUNT_IN_BODY = 0xffff;
 export class Check {
   /** A sentence for each problem. Empty after `run`: the file is not damaged. */
   readonly problems: string[] = [];
+  /** The walk's problems, in the order of the file. */
+  readonly #found: { readonly problem: string; readonly indexes: readonly number[] }[] = [];
   readonly #pager: Pager;
   readonly #meta: Meta;
   readonly #walk: Walk;
@@ -42,7 +45,7 @@ export class Check {
     this.#walk = new Walk(pager, {
       root: meta.root,
       checksKeys: true,
-      report: (problem) => this.#add(problem.message),
+      report: (problem, visit) => this.#report(problem.message, visit),
     });
   }
 
@@ -57,10 +60,18 @@ export class Check {
 
   *run(): Slices<void> {
     yield* this.#walk.run();
+    // In the order of the keys, the problems do not depend on where the pages lie.
+    const found = this.#found.toSorted((a, b) => compareIndexes(a.indexes, b.indexes));
+    for (const { problem } of found) this.#add(problem);
     if (this.#meta.freelist !== NO_FREELIST) yield* this.#checkFreelist(this.#meta.freelist);
     const { checksums } = this.#pager.source;
     if (checksums === undefined || this.problems.length > 0) return;
     if (!(yield* checksums.match(this.#walk.used, this.#meta))) this.#add(WRONG_TOTAL);
+  }
+
+  #report(problem: string, visit: Visit | undefined): void {
+    if (visit === undefined) return this.#add(problem);
+    if (this.#found.length < PROBLEMS_MAX) this.#found.push({ problem, indexes: indexesTo(visit) });
   }
 
   #add(problem: string): void {
@@ -88,6 +99,12 @@ export class Check {
       if (budget.isSpent()) yield;
     }
   }
+}
+
+/** A page comes before the pages below it. */
+function compareIndexes(a: readonly number[], b: readonly number[]): number {
+  const at = a.findIndex((index, depth) => index !== b[depth]);
+  return at === -1 || at === b.length ? a.length - b.length : a[at]! - b[at]!;
 }
 
 /** The page of a stored free list with all its overflow. Throws PageMiss. */

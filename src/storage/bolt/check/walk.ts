@@ -1,7 +1,6 @@
 import {
   bytesToText,
   compareRegions,
-  crc32c,
   EMPTY_BYTES,
   inSlices,
   SliceBudget,
@@ -9,93 +8,75 @@ import {
 } from "../../../common/base/index.ts";
 import { bucketRoot } from "../bucket.ts";
 import { BoltError } from "../errors.ts";
-import { type Flaw, flawOf, type PagePosition, readableKey } from "./flaws.ts";
+import { type Flaw, flawOf } from "./flaws.ts";
+import { PageQueue, type Visit } from "./page-queue.ts";
 import { bitOf, wordsFor } from "../freelist.ts";
 import { keyOf, valueOf } from "../node.ts";
 import {
   BUCKET_ELEMENT,
-  childPage,
   damaged,
   elementFlags,
   isLeafPage,
   keyBytes,
   keyStart,
   pageCount,
-  pageId,
   pageOverflow,
   valueBytes,
 } from "../page.ts";
 import { type Pager } from "../pager.ts";
 import { PAGE_COST, ROW_COST } from "../costs.ts";
 
-/** A page to be visited. */
-interface Visit extends PagePosition {
-  /** 0 for a root. */
-  readonly depth: number;
-  /** All keys of the page must be below this one. */
-  readonly high?: Uint8Array | undefined;
-}
-
 interface WalkOptions {
   readonly root: number;
   readonly checksKeys: boolean;
-  /** Called for each problem. When it throws, the walk ends. */
-  readonly report: (problem: BoltError) => void;
-  /** Called at least once for each leaf and branch, with bytes that are valid during the call. */
-  readonly onPage?: (page: Uint8Array) => void;
+  /** Called for each problem, with the page that is being visited. When it throws, the walk ends. */
+  readonly report: (problem: BoltError, visit: Visit | undefined) => void;
+  /** Called once for each leaf and branch, with bytes that are valid during the call. */
+  readonly onPage?: (page: Uint8Array, visit: Visit) => void;
 }
 
 /**
- * Visits every page of every tree once, and so learns which pages are in use. A page that is
- * referred to twice is not entered again, so the walk ends on any file.
+ * Visits every page of every tree once, in the order of `PageQueue`, and so learns which pages are
+ * in use. A page that is referred to twice is not entered again, so the walk ends on any file.
  */
 export class Walk {
   /** A set bit is a page in use. */
   readonly used: Uint32Array;
   /** The number of set bits. */
   usedPages = 0;
-  /** At most one for each page. */
-  readonly flaws: Flaw[] = [];
+  /** `onPage` charges its own work to this. */
+  readonly budget = new SliceBudget();
   readonly #pager: Pager;
-  readonly #todo: Visit[];
+  readonly #queue: PageQueue;
   readonly #checksKeys: boolean;
   readonly #report: (problem: BoltError) => void;
   readonly #onPage: WalkOptions["onPage"];
-  readonly #budget = new SliceBudget();
-  /**
-   * The leaves that `noteLeaf` has seen, by their numbers: the length in pages, which is 0 for all
-   * others, and the CRC32C of the first key. The keys themselves would take too much memory.
-   */
-  #noted: { readonly pages: Uint32Array; readonly keyCrcs: Uint32Array } | undefined;
-  /** The depth of the first leaf of each tree. */
+  /** It outlasts a PageMiss. */
+  #visiting: Visit | undefined;
+  /** By the parents of the flawed pages. */
+  readonly #flaws = new Map<Visit["parent"], Flaw[]>();
+  /** The depth of the first leaf with keys in each tree. */
   readonly #leafDepths = new Map<Visit["bucket"], number>();
 
-  constructor(pager: Pager, options: WalkOptions) {
+  constructor(pager: Pager, { root, checksKeys, report, onPage }: WalkOptions) {
     this.#pager = pager;
     this.used = new Uint32Array(wordsFor(pager.limit));
-    this.#todo = [{ page: options.root, bucket: undefined, depth: 0 }];
-    this.#checksKeys = options.checksKeys;
-    this.#report = options.report;
-    this.#onPage = options.onPage;
+    this.#queue = new PageQueue(pager);
+    this.#checksKeys = checksKeys;
+    this.#report = (problem) => report(problem, this.#visiting);
+    this.#onPage = onPage;
+    this.#queue.addRoot(rootVisit(root, undefined, undefined, 0));
     this.mark(0, 2);
   }
 
-  /** Notes a page that was read for another purpose. If it is a leaf, the walk need not read it. */
-  noteLeaf(page: Uint8Array): void {
-    if (!isLeafPage(page) || pageCount(page) === 0) return;
-    for (let i = 0; i < pageCount(page); i++) if (elementFlags(page, i) === BUCKET_ELEMENT) return;
-    const { limit } = this.#pager;
-    this.#noted ??= { pages: new Uint32Array(limit), keyCrcs: new Uint32Array(limit) };
-    this.#noted.keyCrcs[pageId(page)] = crc32c(0, keyOf(this.#pager, page, 0));
-    this.#noted.pages[pageId(page)] = 1 + pageOverflow(page);
-    this.#onPage?.(page);
+  /** At most one for each page. Those below one branch are adjacent, for one commit to mend them. */
+  get flaws(): Flaw[] {
+    return [...this.#flaws.values()].flat();
   }
 
-  /** The length of a noted leaf that begins with the key in its branch; 0 if it must be read. */
-  #notedPages({ page, bucket, low }: Visit): number {
-    if (bucket === undefined || this.#noted === undefined) return 0;
-    if (low !== undefined && this.#noted.keyCrcs[page] !== crc32c(0, low)) return 0;
-    return this.#noted.pages[page] ?? 0;
+  /** See `PageQueue.leavesOf`. */
+  leavesOf(root: number): Iterable<number> {
+    return this.#queue.leavesOf(root);
   }
 
   run(): Slices<void> {
@@ -104,26 +85,19 @@ export class Walk {
 
   /** Visits pages for one slice. Returns true when all pages are visited. */
   #visitSome(): boolean {
-    while (!this.#budget.isSpent()) {
-      const visit = this.#todo.at(-1);
+    while (!this.budget.isSpent()) {
+      const visit = (this.#visiting ??= this.#queue.take());
       if (visit === undefined) return true;
-      let below: Visit[] = [];
-      let cost = PAGE_COST;
-      const notedPages = this.#notedPages(visit);
+      this.budget.spend(PAGE_COST);
       try {
-        if (notedPages > 0) this.mark(visit.page, notedPages);
-        else {
-          const page = this.#read(visit);
-          if (this.mark(visit.page, 1 + pageOverflow(page))) below = this.#visit(visit, page);
-          cost += pageCount(page) * ROW_COST + page.length / 2;
-        }
+        const page = this.#read(visit);
+        if (this.mark(visit.page, 1 + pageOverflow(page))) this.#visit(visit, page);
+        this.budget.spend(pageCount(page) * ROW_COST + page.length / 2);
       } catch (error) {
         if (!(error instanceof BoltError)) throw error;
         this.#report(error);
       }
-      this.#todo.pop();
-      this.#todo.push(...below);
-      this.#budget.spend(cost);
+      this.#visiting = undefined;
     }
     return false;
   }
@@ -150,56 +124,48 @@ export class Walk {
   }
 
   /** Reads the whole page, so that its checksums become known. Leaves stay out of the cache. */
-  #read({ page: id, bucket }: Visit): Uint8Array {
-    if (this.#checksKeys || bucket === undefined) return this.#pager.read(id);
-    const page = this.#pager.readBriefly(id);
-    return isLeafPage(page) ? page : this.#pager.read(id);
+  #read(visit: Visit): Uint8Array {
+    if (!this.#queue.expectsLeaf(visit, visit.depth)) return this.#pager.read(visit.page);
+    const page = this.#pager.readBriefly(visit.page);
+    return isLeafPage(page) ? page : this.#pager.read(visit.page);
   }
 
-  #visit(visit: Visit, page: Uint8Array): Visit[] {
-    this.#onPage?.(page);
+  #visit(visit: Visit, page: Uint8Array): void {
     this.#check(page, visit);
-    return isLeafPage(page) ? this.#visitLeaf(visit, page) : this.#visitBranch(visit, page);
+    if (isLeafPage(page)) this.#visitLeaf(visit, page);
+    else if (pageCount(page) > 0) this.#queue.addBranch(visit, page);
+    else throw damaged(page, "a branch without children");
+    this.#onPage?.(page, visit);
   }
 
-  #visitBranch(visit: Visit, page: Uint8Array): Visit[] {
-    const count = pageCount(page);
-    if (count === 0) throw damaged(page, "a branch without children");
-    const below: Visit[] = [];
-    const { bucket, depth } = visit;
-    // The last page in the list is visited first: lower pages come before higher ones.
-    for (let i = count - 1; i >= 0; i--) {
-      const low = readableKey(this.#pager, page, i);
-      const high = below.at(-1)?.low ?? visit.high;
-      below.push({ page: childPage(page, i), bucket, depth: depth + 1, low, high });
-    }
-    return below;
-  }
-
-  #visitLeaf(visit: Visit, page: Uint8Array): Visit[] {
-    const below: Visit[] = [];
+  #visitLeaf(visit: Visit, page: Uint8Array): void {
+    this.#queue.noteLeaf(visit);
+    const roots: Visit[] = [];
     for (let i = 0; i < pageCount(page); i++) {
       const isBucket = elementFlags(page, i) === BUCKET_ELEMENT;
       if (isBucket && visit.bucket !== undefined) throw nestedBucket(page, visit.bucket);
       if (!isBucket && visit.bucket === undefined) {
         throw damaged(page, `element ${i} in the tree of buckets is not a bucket`);
       }
-      if (isBucket) this.#visitBucket(page, i, below);
+      if (isBucket) this.#visitBucket(visit, page, i, roots);
     }
-    return below.toReversed();
+    for (const root of roots.toReversed()) this.#queue.addRoot(root);
   }
 
-  #visitBucket(page: Uint8Array, index: number, below: Visit[]): void {
+  #visitBucket(parent: Visit, page: Uint8Array, index: number, roots: Visit[]): void {
     const name = keyOf(this.#pager, page, index);
     const root = bucketRoot(name, valueOf(this.#pager, page, index));
     const bucket = bytesToText(name);
-    if (typeof root === "number") below.push({ page: root, bucket, depth: 0 });
-    else this.#check(root, { page: 0, bucket, depth: 0 });
+    if (typeof root === "number") roots.push(rootVisit(root, bucket, parent, index));
+    else this.#check(root, rootVisit(0, bucket, parent, index));
   }
 
   #check(page: Uint8Array, visit: Visit): void {
     const flaw = flawOf(this.#pager, page, visit);
-    if (flaw !== undefined) this.flaws.push(flaw);
+    if (flaw !== undefined) {
+      if (!this.#flaws.has(visit.parent)) this.#flaws.set(visit.parent, []);
+      this.#flaws.get(visit.parent)!.push(flaw);
+    }
     if (!this.#checksKeys) return;
     this.#checkKeys(page, visit);
     if (isLeafPage(page) && pageCount(page) > 0) this.#checkLeaf(page, visit);
@@ -233,6 +199,15 @@ export class Walk {
       to = end;
     }
   }
+}
+
+function rootVisit(
+  page: number,
+  bucket: string | undefined,
+  parent: Visit | undefined,
+  index: number,
+): Visit {
+  return { page, bucket, root: page, depth: 0, low: undefined, high: undefined, parent, index };
 }
 
 function nestedBucket(page: Uint8Array, bucket: string): BoltError {

@@ -30,16 +30,6 @@ export class FileMiss extends PageMiss {
   }
 }
 
-/** A miss whose load has begun, so that the loader only has to wait. */
-export class RunningLoad extends PageMiss {
-  readonly ended: Promise<void>;
-
-  constructor(page: number, ended: Promise<void>) {
-    super(page);
-    this.ended = ended;
-  }
-}
-
 /**
  * Loads the pages that one piece of work misses. While `retry` repeats an operation, no page is
  * released. Thus the operation ends however small the cache is, and whatever others read. Work that
@@ -57,7 +47,6 @@ export class FileLoader {
 
   /** Resolves when the work should try again. If the read has failed, that try throws its error. */
   async load(miss: PageMiss): Promise<void> {
-    if (miss instanceof RunningLoad) return miss.ended;
     const needed = new Set<Extent>();
     let pages = 0;
     for (const each of [miss, ...miss.later]) {

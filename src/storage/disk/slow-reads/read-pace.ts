@@ -33,6 +33,14 @@ export interface ReadPace {
   loaded(now: number, tookMs: number): void;
 }
 
+/** All reads take a thread, and sequential ones read ahead. */
+export const NEVER_BLOCKING: ReadPace = {
+  mayBlock: () => false,
+  isSlow: () => true,
+  blocked() {},
+  loaded() {},
+};
+
 /**
  * Lets a read block only if the disk has just answered, and is not slow. The time of a read in a
  * thread includes the wait for the event loop, so only blocking reads can show that a disk is fast.

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Prng, textToBytes } from "../../../common/base/index.ts";
 import { toEnd } from "../../../common/base/testkit.ts";
 import { HistoryRows } from "../compaction/history-rows.ts";
-import { KeyIndex, type Stored } from "./key-index.ts";
+import { KeyIndex, tombstoneRow, type Stored } from "./key-index.ts";
 import { NO_SLOT } from "./key-table.ts";
 import { TreeCursor } from "./key-tree.ts";
 import { NO_ROW } from "./row-slab.ts";
@@ -110,7 +110,8 @@ test("a key put and deleted in one transaction is not there after it, and was be
 
 test("a restored record tells of the life before compaction, and a lone tombstone of its end", () => {
   const index = new KeyIndex();
-  index.restorePut(textToBytes("a"), {
+  const restore: KeyIndex["loadRow"] = (key, row) => index.linkRow(index.loadRow(key, row));
+  restore(textToBytes("a"), {
     main: 10,
     sub: 0,
     createRevision: 4,
@@ -118,8 +119,8 @@ test("a restored record tells of the life before compaction, and a lone tombston
     recordBytes: 1,
     checksum: 1,
   });
-  index.restoreTombstone(textToBytes("b"), stored(11));
-  index.restorePut(textToBytes("a"), {
+  restore(textToBytes("b"), tombstoneRow(stored(11)));
+  restore(textToBytes("a"), {
     main: 12,
     sub: 0,
     createRevision: 4,
@@ -131,7 +132,7 @@ test("a restored record tells of the life before compaction, and a lone tombston
   assert.equal(at(index, "a", 12), "12.0 4 8");
   assert.equal(at(index, "b", 11), "none");
   assert.equal(index.tree.live, 1);
-  index.restorePut(textToBytes("b"), {
+  restore(textToBytes("b"), {
     main: 13,
     sub: 0,
     createRevision: 13,

@@ -30,7 +30,7 @@ import { NO_ROW, type Row, RowSlab } from "./row-slab.ts";
 /** Where a record is stored, its length, its checksum and its lease. */
 export type Stored = Pick<Row, "main" | "sub" | "recordBytes" | "checksum" | "lease">;
 
-function tombstoneRow({ main, sub, recordBytes, checksum }: Stored): Row {
+export function tombstoneRow({ main, sub, recordBytes, checksum }: Stored): Row {
   return { main, sub, createRevision: 0, version: 0, recordBytes, checksum, lease: 0n };
 }
 
@@ -112,30 +112,42 @@ export class KeyIndex {
   }
 
   /**
-   * Adds a put from the page file, and returns its slot. For the first record of a key, whose
-   * earlier puts may have been compacted, version and create revision are taken from `row`. For
-   * later records they are computed, as in `put`.
+   * Adds a record of the page file. Records may come in any order, and the rows of a new index are
+   * numbered from 0 in that order. The index can be used when `linkRow` has got them all. Until
+   * then, a row has its key's slot in place of the previous row.
    */
-  restorePut(key: Uint8Array, row: Row): number {
-    const slot = this.find(key);
-    if (slot === NO_SLOT) return this.#addFirst(slot, key, row);
-    this.put(slot, key, row);
-    return slot;
+  loadRow(key: Uint8Array, content: Row): number {
+    let slot = this.find(key);
+    if (slot === NO_SLOT) slot = this.#addKey(key);
+    const row = this.rows.addUnlinked(content);
+    this.rows.setPrevious(row, slot);
+    return row;
   }
 
   /**
-   * Adds a tombstone from the page file, and returns the key's slot. If all puts of the key were
-   * compacted, the tombstone is its first row. An unfinished compaction may also have removed the
-   * puts between two tombstones.
+   * Makes a loaded row the newest of its key, and returns the key's slot. Rows must come in the
+   * order of their revisions. A key's first row keeps its stored version and create revision, since
+   * earlier puts may have been compacted. For later puts they are computed, as in `put`.
+   *
+   * If all puts of a key were compacted, a tombstone is its first row. An unfinished compaction may
+   * also have removed the puts between two tombstones.
    */
-  restoreTombstone(key: Uint8Array, stored: Stored): number {
-    let slot = this.find(key);
-    if (slot === NO_SLOT) {
-      slot = this.#addFirst(slot, key, tombstoneRow(stored));
-      this.find(key);
-      this.#setLive(this.#place, slot, stored.main, false);
-    } else if (this.liveRow(slot) === NO_ROW) this.#addRow(slot, tombstoneRow(stored));
-    else this.tombstone(this.#place, stored);
+  linkRow(row: number): number {
+    const { keys, rows } = this;
+    const slot = rows.previous(row);
+    const last = keys.newest(slot);
+    const main = rows.main(row);
+    const isLive = !rows.isTombstone(row);
+    // The tree counts a new key as live.
+    const wasLive = last === NO_ROW || !rows.isTombstone(last);
+    if (last === NO_ROW) this.log.add(main, slot, true);
+    else if (isLive && !wasLive) rows.setGeneration(row, main, 1);
+    else if (isLive) rows.setGeneration(row, rows.createRevision(last), rows.version(last) + 1);
+    if (isLive !== wasLive) {
+      this.find(keys.key(slot));
+      this.#setLive(this.#place, slot, main, isLive);
+    }
+    this.#link(slot, row);
     return slot;
   }
 
@@ -199,30 +211,40 @@ export class KeyIndex {
   }
 
   #addRow(slot: number, content: Row): void {
-    const newest = this.keys.newest(slot);
-    const row = this.rows.add(content, newest, this.keys.oldest(slot));
-    this.keys.setNewest(slot, row);
-    if (newest === NO_ROW) this.keys.setOldest(slot, row);
-    else if (!this.rows.isTombstone(newest)) {
-      this.digest.remove(this.rows.checksum(newest));
-      this.historyBytes += storedBytes(this.rows.recordBytes(newest));
+    this.#link(slot, this.rows.addUnlinked(content));
+  }
+
+  #link(slot: number, row: number): void {
+    const { keys, rows } = this;
+    const newest = keys.newest(slot);
+    rows.link(row, newest, keys.oldest(slot));
+    keys.setNewest(slot, row);
+    if (newest === NO_ROW) keys.setOldest(slot, row);
+    else if (!rows.isTombstone(newest)) {
+      this.digest.remove(rows.checksum(newest));
+      this.historyBytes += storedBytes(rows.recordBytes(newest));
     }
-    if (content.version > 0) this.digest.add(content.checksum);
-    else this.historyBytes += storedBytes(content.recordBytes);
-    this.newestMain = content.main;
+    if (rows.isTombstone(row)) this.historyBytes += storedBytes(rows.recordBytes(row));
+    else this.digest.add(rows.checksum(row));
+    this.newestMain = rows.main(row);
   }
 
   /** Adds the first put of an unknown key, or of a deleted key that `find` has just found. */
-  #addFirst(slot: number, key: Uint8Array, content: Row): number {
+  #addFirst(slot: number, key: Uint8Array, content: Row): void {
     if (slot === NO_SLOT) {
-      slot = this.keys.add(key);
-      this.keys.setNewest(slot, NO_ROW);
-      this.tree.insert(this.#place, slot);
+      slot = this.#addKey(key);
       this.log.add(content.main, slot, true);
     } else {
       this.#setLive(this.#place, slot, content.main, true);
     }
     this.#addRow(slot, content);
+  }
+
+  /** Adds a key that `find` has just missed, without any row, and returns its slot. */
+  #addKey(key: Uint8Array): number {
+    const slot = this.keys.add(key);
+    this.keys.setNewest(slot, NO_ROW);
+    this.tree.insert(this.#place, slot);
     return slot;
   }
 

@@ -101,7 +101,7 @@ export class KeyTable {
   }
 
   free(slot: number): void {
-    const granules = granulesFor(this.#length(slot));
+    const granules = granulesFor(this.length(slot));
     this.#used -= granules;
     this.#release(slot, granules);
   }
@@ -112,7 +112,7 @@ export class KeyTable {
    */
   compare(key: Uint8Array, slot: number, from: number): number {
     const chunk = this.#bytes[slot >>> CHUNK_SHIFT]!;
-    const length = this.#length(slot);
+    const length = this.length(slot);
     const start = startOf(slot);
     const shared = key.length < length ? key.length : length;
     for (let i = from; i < shared; i++) {
@@ -132,7 +132,7 @@ export class KeyTable {
     const bytesB = this.#bytes[b >>> CHUNK_SHIFT]!;
     const startA = startOf(a);
     const startB = startOf(b);
-    const length = Math.min(this.#length(a), this.#length(b));
+    const length = Math.min(this.length(a), this.length(b));
     let i = 0;
     while (i < length && bytesA[startA + i] === bytesB[startB + i]) i++;
     return i;
@@ -144,13 +144,13 @@ export class KeyTable {
    */
   digest(slot: number, from: number): number {
     const start = startOf(slot);
-    return digestIn(this.#bytes[slot >>> CHUNK_SHIFT]!, start + from, start + this.#length(slot));
+    return digestIn(this.#bytes[slot >>> CHUNK_SHIFT]!, start + from, start + this.length(slot));
   }
 
   /** A view of the key's bytes, valid as long as the slot is in use. */
   key(slot: number): Uint8Array {
     const start = startOf(slot);
-    return this.#bytes[slot >>> CHUNK_SHIFT]!.subarray(start, start + this.#length(slot));
+    return this.#bytes[slot >>> CHUNK_SHIFT]!.subarray(start, start + this.length(slot));
   }
 
   newest(slot: number): number {
@@ -169,7 +169,7 @@ export class KeyTable {
     this.#words[slot >>> CHUNK_SHIFT]![(slot & CHUNK_MASK) * 2 + OLDEST] = row;
   }
 
-  #length(slot: number): number {
+  length(slot: number): number {
     return this.#words[slot >>> CHUNK_SHIFT]![(slot & CHUNK_MASK) * 2 + LENGTH]!;
   }
 

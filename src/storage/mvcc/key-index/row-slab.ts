@@ -115,6 +115,13 @@ export class RowSlab {
    * is empty.
    */
   add(content: Row, newest: number, oldest: number): number {
+    const row = this.addUnlinked(content);
+    this.link(row, newest, oldest);
+    return row;
+  }
+
+  /** The first half of `add`: the row is in no chain yet. */
+  addUnlinked(content: Row): number {
     const row = this.#allocate();
     this.count++;
     const floats = this.#floats[row >>> CHUNK_SHIFT]!;
@@ -129,11 +136,23 @@ export class RowSlab {
     records[at * RECORD_WORDS + 1] = content.checksum;
     this.setPlace(row, undefined);
     this.#setLease(row, content.lease ?? 0n);
+    return row;
+  }
+
+  /** The second half of `add`. */
+  link(row: number, newest: number, oldest: number): void {
+    const words = this.#words[row >>> CHUNK_SHIFT]!;
+    const at = row & CHUNK_MASK;
     words[at * WORDS + PREVIOUS] = newest;
     const depth = newest === NO_ROW ? 0 : (this.#depth(newest) + 1) | 0;
     words[at * WORDS + DEPTH] = depth;
     words[at * WORDS + JUMP] = newest === NO_ROW ? NO_ROW : this.#jumpTo(depth, newest, oldest);
-    return row;
+  }
+
+  setGeneration(row: number, createRevision: number, version: number): void {
+    const floats = this.#floats[row >>> CHUNK_SHIFT]!;
+    floats[(row & CHUNK_MASK) * FLOATS + CREATE] = createRevision;
+    floats[(row & CHUNK_MASK) * FLOATS + VERSION] = version;
   }
 
   /** Frees the rows from `newest` back to `oldest`, which is the last of its chain. */

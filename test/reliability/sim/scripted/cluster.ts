@@ -23,6 +23,8 @@ export interface Setup {
   readonly tokens?: CredentialsPort["tokens"];
   /** Makes long work pause at every point at which it can. */
   readonly hasShortSlices?: boolean;
+  /** Lets members read pages in threads. By default, all these reads block. */
+  readonly hasReadThreads?: boolean;
 }
 
 /** The callers that `enableAuth` makes users of. They show a certificate. */

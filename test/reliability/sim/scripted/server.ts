@@ -173,7 +173,7 @@ export class Server implements Peer {
   }
 
   async start(bootstrap?: Bootstrap): Promise<void> {
-    const { clock, sleep } = this.#cluster;
+    const { clock, setup, sleep } = this.#cluster;
     const diskTime = { sleep, pass: () => {}, callMs: (line: string) => this.diskMs(line) };
     const calls = { time: diskTime, seed: 1, fault: undefined, onEnd: () => {}, isBrief: true };
     this.files = new DiskCalls({ disk: this.disk, ...calls });
@@ -186,6 +186,7 @@ export class Server implements Peer {
       random: (bound) => this.#random.below(bound),
       segmentBytes: FILE_STEP_BYTES,
       pageGrowthBytes: FILE_STEP_BYTES,
+      ...(setup.hasReadThreads && { reads: { poolThreads: 4 } }),
     });
     this.isAlive = true;
     this.bornAt = clock.now;
