@@ -3,7 +3,7 @@
  * figures/reboot.ts explains the options.
  *
  *   npm run bench -- cold-start [--mib N] [--value-bytes N] [--aged-by quord|etcd]
- *                               [--memory-mib N] [--read-ms N] [--rounds N]
+ *                               [--memory-mib N] [--read-ms N] [--rounds N] [--evict]
  */
 import { parseArgs } from "node:util";
 import { type Kind, needPeer } from "../test/lib/binaries.ts";
@@ -25,6 +25,7 @@ const { values } = parseArgs({
     "memory-mib": TEXT,
     "read-ms": TEXT,
     rounds: TEXT,
+    evict: { type: "boolean" },
   },
 });
 
@@ -33,7 +34,7 @@ function refuse(why: string): never {
   process.exit(2);
 }
 
-function count(name: keyof typeof values): number | undefined {
+function count(name: Exclude<keyof typeof values, "evict">): number | undefined {
   const text = values[name];
   if (text === undefined) return undefined;
   return /^[1-9]\d*$/.test(text) ? Number(text) : refuse(`--${name} takes a whole number above 0.`);
@@ -45,6 +46,7 @@ const rounds = count("rounds") ?? 3;
 const readMs = count("read-ms");
 const measure = reboot({
   ...USED_STORE,
+  loads: values.evict ? ["cold-directory", "evicted"] : USED_STORE.loads,
   fileMib: count("mib") ?? USED_STORE.fileMib,
   valueBytes: count("value-bytes") ?? USED_STORE.valueBytes,
   memoryMib: count("memory-mib"),

@@ -11,6 +11,7 @@ export const LOAD_LABELS = {
   "first-start": "first start",
   "cold-database": "database file not cached",
   "cold-directory": "no file cached",
+  evicted: "cache dropped every 5 s (etcd is stopped after 60 s)",
   rest: "at rest",
   ctl: "`quordctl get` or `etcdctl get`",
 

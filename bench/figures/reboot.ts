@@ -1,9 +1,11 @@
 /** The start of a used store after a reboot, when its files are not in the system's cache. */
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 import { Prng } from "../../src/common/base/index.ts";
 import { api, encodeMessage } from "../../src/wire/proto/index.ts";
 import type { Kind } from "../../test/lib/binaries.ts";
@@ -32,6 +34,8 @@ const RECORD_BYTES = 70;
 const TXN_MAX = { puts: 100, bytes: 500_000 };
 const SNAPSHOT_ENTRIES = 10;
 const START_MS_MAX = 600_000;
+/** etcd would need minutes, so it is stopped. The label of the load has both durations. */
+const EVICTION = { everyMs: 5000, etcdMsMax: 60_000 };
 /** A start replays few entries, and hardly waits for its election. */
 const FLAGS = [
   `--snapshot-count=${SNAPSHOT_ENTRIES}`,
@@ -42,8 +46,11 @@ const FLAGS = [
   `--quota-backend-bytes=${2 ** 40}`,
 ];
 
-/** What is not in the system's cache: the database file alone, or the WAL too. */
-type Load = "cold-database" | "cold-directory";
+/**
+ * What is not in the system's cache: the database file alone, or the WAL too. With "evicted", the
+ * database file is also dropped from that cache again and again, as some virtual machines do.
+ */
+type Load = "cold-database" | "cold-directory" | "evicted";
 
 export interface Plan {
   readonly loads: readonly Load[];
@@ -73,7 +80,7 @@ export const USED_STORE: Plan = {
  */
 export const LARGE_USED_STORE: Plan = {
   ...USED_STORE,
-  loads: ["cold-directory"],
+  loads: ["cold-directory", "evicted"],
   fileMib: 2520,
   compactions: 4,
   agedBy: "quord",
@@ -92,7 +99,7 @@ export function reboot(plan: Plan): Measure {
       disks[kind].remount();
       if (plan.readMs !== undefined) disks[kind].overlapRequests();
       if (load === "cold-database") readAllIn(join(disks[kind].path, "data/member/wal"));
-      round[load] = await start(kind, disks[kind], plan);
+      round[load] = await start(kind, disks[kind], plan, load);
     }
     return round;
   };
@@ -142,22 +149,33 @@ async function copyToSlowDisk(dir: string, { readMs }: Plan): Promise<Volume> {
   return volume;
 }
 
-async function start(kind: Kind, volume: Volume, plan: Plan): Promise<Values> {
+async function start(kind: Kind, volume: Volume, plan: Plan, load: Load): Promise<Values> {
   const dir = join(volume.path, "data");
   const fileGb = fileBytesIn(dir) / 1e9;
   const before = volume.reads();
   const spawn = () => spawnMember(kind, { dir, flags: FLAGS, advertised: ADVERTISED });
   const member = await (plan.memoryMib ? spawnInMemoryGroup(plan.memoryMib * MIB, spawn) : spawn());
   const tookMs = (): number => performance.now() - member.startedAt;
+  const isEvicted = load === "evicted";
+  const isCutOff = (): boolean => isEvicted && kind === "etcd" && tookMs() >= EVICTION.etcdMsMax;
+  const evictions: Promise<unknown>[] = [];
+  const timer = setInterval(() => isEvicted && evictions.push(evict(dir)), EVICTION.everyMs);
   // A start on this disk can take longer than `serving` waits.
-  while (!(await answers(member.ports.client))) {
+  while (!isCutOff() && !(await answers(member.ports.client))) {
     assert.ok(member.alive() && tookMs() < START_MS_MAX, `${kind} is not up\n${member.log()}`);
     await sleep(20);
   }
-  const used = { seconds: tookMs() / 1000, diskReads: volume.reads() - before };
+  clearInterval(timer);
+  const [seconds, diskReads] = [tookMs() / 1000, volume.reads() - before];
   const heldMib = memoryMib(member.pid).anonymous;
   await member.kill();
-  return { ...used, heldMib, fileGb };
+  await Promise.all(evictions);
+  return isEvicted ? { seconds } : { seconds, diskReads, heldMib, fileGb };
+}
+
+/** Drops the database file from the system's cache, except for the pages that a process has mapped. */
+function evict(dir: string): Promise<unknown> {
+  return promisify(execFile)("dd", [`if=${databaseIn(dir)}`, "iflag=nocache", "count=0"]);
 }
 
 function readAllIn(dir: string): void {
@@ -165,5 +183,9 @@ function readAllIn(dir: string): void {
 }
 
 function fileBytesIn(dir: string): number {
-  return statSync(join(dir, "member/snap/db")).size;
+  return statSync(databaseIn(dir)).size;
+}
+
+function databaseIn(dir: string): string {
+  return join(dir, "member/snap/db");
 }
