@@ -251,3 +251,11 @@ test("a start refuses leaves that have changed places in their branch", async ()
   const starting = Parts.start(image, { acceptsDamage: true });
   await assert.rejects(starting, /a record of revision 3 follows one of 4/);
 });
+
+test("a start refuses a branch in which the search for the oldest record fails", async () => {
+  const writer = await withRecords(4);
+  const image = await writer.image();
+  // The high byte of the first key's position.
+  image[(writer.state.records.tree.root as number) * 4096 + 19] = 1;
+  await assert.rejects(Parts.start(image, { acceptsDamage: true }), /reaches beyond the page/);
+});

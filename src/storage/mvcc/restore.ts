@@ -6,6 +6,7 @@
 import {
   crc32c,
   inSlices,
+  retry,
   retryIfMissed,
   SliceBudget,
   type Slices,
@@ -22,6 +23,7 @@ import {
   readMain,
   readSub,
   RevisionError,
+  revisionKey,
 } from "./records/revision.ts";
 import { KEY_COST } from "./costs.ts";
 import { StoreError } from "./records/errors.ts";
@@ -34,6 +36,8 @@ const LINK_COST = 1000;
 
 /** Gives each record a row. Results in the rows, in the order of the records' keys. */
 export function* loadRows(state: StoreState): Slices<Iterable<number>> {
+  // A sweep needs no key of a branch. This search refuses a tree whose history no scan could read.
+  yield* retry(() => state.records.cursor().seek(revisionKey(0, 0)));
   const load = loaderOf(state);
   let isMalformed = false;
   const rows = yield* state.records.sweep((key, record, place) => {
