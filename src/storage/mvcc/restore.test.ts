@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { bytesToText, copyBytes, EMPTY_BYTES, Prng, textToBytes } from "../../common/base/index.ts";
+import {
+  bytesToText,
+  copyBytes,
+  EMPTY_BYTES,
+  Prng,
+  SLICE,
+  textToBytes,
+} from "../../common/base/index.ts";
 import { toEnd } from "../../common/base/testkit.ts";
 import { flawedCopy } from "../bolt/check/testkit.ts";
 import type { Db } from "../bolt/index.ts";
@@ -258,4 +265,19 @@ test("a start refuses a branch in which the search for the oldest record fails",
   // The high byte of the first key's position.
   image[(writer.state.records.tree.root as number) * 4096 + 19] = 1;
   await assert.rejects(Parts.start(image, { acceptsDamage: true }), /reaches beyond the page/);
+});
+
+test("the linking of rows counts the length of their keys, which it may compare", async () => {
+  const writer = await Parts.start();
+  const key = new Uint8Array(SLICE.nanoseconds / 4).fill(1);
+  for (let round = 0; round < 10; round++) {
+    const txn = new WriteTxn(writer.state, new ChangeList(), () => {});
+    txn.put(key, EMPTY_BYTES, 0n);
+    toEnd(txn.deleteRange(key, EMPTY_BYTES));
+    txn.end();
+  }
+  const state = new StoreState({ key: writer.db.bucket("key"), meta: writer.db.bucket("meta") });
+  const listeners = { attach() {}, count() {} };
+  const slices = restore(state, new Compactions(state), toEnd(loadRows(state)), listeners);
+  assert.equal([...slices].length, 5, "20 rows, and 4 in a slice");
 });

@@ -31,7 +31,7 @@ import type { StoreState } from "./store-state.ts";
 
 /** Cost of reading a record and giving it a row. */
 const LOAD_COST = 2000;
-/** Cost of linking a row and counting it. */
+/** Cost of linking a row and counting it. Each byte of its key, which may be compared, adds 1. */
 const LINK_COST = 1000;
 
 /** Gives each record a row. Results in the rows, in the order of the records' keys. */
@@ -158,7 +158,7 @@ function* linkRows(
     const size = { revision, records: 1, bytes, newKeys, newKeyBytes: newKeys * keys.length(slot) };
     const counting = retryIfMissed(() => void count(size, 1));
     if (counting !== undefined) yield* counting;
-    budget.spend(LINK_COST);
+    budget.spend(LINK_COST + keys.length(slot));
     if (budget.isSpent()) yield;
   }
   return leases;
