@@ -239,6 +239,25 @@ for (const [lateMs, sliceMs, hasRoom, slices] of [
   });
 }
 
+test("a slow slice is followed by its pause, also if it is not the first of a late step", async (t) => {
+  const store = newStore();
+  for (let i = 0; i < KEYS; i++) put(store, `key ${i}`);
+  const time = new Turns();
+  const slicesMs = [1, 1, 50];
+  const compact = <T>(slice: () => T): { step: T; hasRoom: boolean } => {
+    void time.sleep(slicesMs.shift()!);
+    return { step: slice(), hasRoom: true };
+  };
+  const compactor = newCompactor(store, time, () => {}, { compact });
+  store.compact(KEYS);
+  await compactor.step(() => {});
+  await time.sleep(10);
+  const sleep = t.mock.method(time, "sleep");
+  await compactor.step(() => {});
+  const sleptMs = sleep.mock.calls.map((call) => call.arguments[0]);
+  assert.deepEqual(sleptMs, [1, 50, 50], "two slices and the pause");
+});
+
 /** A store with a page committer, whose writes end only when the test says so. */
 function onSlowDisk(compactionBatch = 1000) {
   const file = new Map<number, Uint8Array>();

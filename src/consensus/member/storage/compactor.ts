@@ -160,16 +160,17 @@ export class Compactor {
     else await this.#slicer.giveWay(undefined, pausing);
   }
 
-  /** Returns the last slice, and the time of the first: the step's delay has paid for the others. */
+  /** Returns the last slice, and the time of the longest: the step's delay has paid for the rest. */
   #runSlices(job: Job, begun: number): CompactedSlice<JobStep> & { readonly sliceMs: number } {
     const until = begun + LATE.share * (begun - this.#stepDueAt);
-    let slice = this.#pages.compact(() => job.next());
-    const sliceMs = this.#time.now() - begun;
-    for (let slices = 1; slices < LATE.slicesMax && this.#time.now() < until; slices++) {
-      if (slice.step.value !== undefined || slice.hasRoom !== true) break;
-      slice = this.#pages.compact(() => job.next());
+    for (let slices = 1, from = begun, sliceMs = 0; ; slices++) {
+      const slice = this.#pages.compact(() => job.next());
+      const now = this.#time.now();
+      sliceMs = Math.max(sliceMs, now - from);
+      from = now;
+      const mayGoOn = slice.step.value === undefined && slice.hasRoom === true;
+      if (!mayGoOn || slices === LATE.slicesMax || now >= until) return { ...slice, sliceMs };
     }
-    return { ...slice, sliceMs };
   }
 
   #endJob(): void {
