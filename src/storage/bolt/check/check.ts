@@ -18,7 +18,7 @@ import { ROW_COST } from "../costs.ts";
 import { indexesTo, type Visit } from "./page-queue.ts";
 import { Walk } from "./walk.ts";
 
-/** The most problems that a check reports. Further ones are dropped. */
+/** The most problems that a check reports. It keeps those that it meets first in the file. */
 const PROBLEMS_MAX = 1000;
 /**
  * The count in a free list's page header when the real count does not fit into 16 bits. The real
@@ -60,7 +60,7 @@ export class Check {
 
   *run(): Slices<void> {
     yield* this.#walk.run();
-    // In the order of the keys, the problems do not depend on where the pages lie.
+    // Up to `PROBLEMS_MAX`, a list in the order of the keys does not depend on where the pages lie.
     const found = this.#found.toSorted((a, b) => compareIndexes(a.indexes, b.indexes));
     for (const { problem } of found) this.#add(problem);
     if (this.#meta.freelist !== NO_FREELIST) yield* this.#checkFreelist(this.#meta.freelist);
