@@ -3,7 +3,12 @@
 /** All samples, keyed by name and labels as the page writes them. */
 export async function metrics(endpoint: string): Promise<Map<string, number>> {
   const answer = await fetch(`http://${endpoint}/metrics`);
-  const lines = (await answer.text()).split("\n").filter((line) => !line.startsWith("#"));
+  return parseMetrics(await answer.text());
+}
+
+/** Like `metrics`, for a page that the caller has fetched. */
+export function parseMetrics(page: string): Map<string, number> {
+  const lines = page.split("\n").filter((line) => !line.startsWith("#"));
   return new Map(
     lines.map((line) => {
       const at = line.lastIndexOf(" ");

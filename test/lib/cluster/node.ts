@@ -3,6 +3,7 @@
  * another program runs in it.
  */
 import { spawn, type ChildProcess } from "node:child_process";
+import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { peer, serverProgram } from "../binaries.ts";
@@ -40,6 +41,8 @@ export interface NodeOptions {
   readonly disk?: string | undefined;
   /** Additional variables for the node's processes. */
   readonly env?: NodeJS.ProcessEnv | undefined;
+  /** A file that gets the whole output of the node's processes. */
+  readonly logFile?: string | undefined;
   /** A second URL for clients, with TLS. `flags` name the certificates. */
   readonly secureUrl?: string | undefined;
   /** The default is `http`. For `https`, `flags` name the certificates. */
@@ -171,7 +174,10 @@ export class ClusterNode {
       env: { ETCD_LOG_LEVEL: "warn", ...process.env, ...this.#options.env },
     });
     endWithUs(child);
-    const keep = (chunk: Buffer) => (this.#log = (this.#log + chunk).slice(-LOG_TAIL_CHARS));
+    const keep = (chunk: Buffer) => {
+      this.#log = (this.#log + chunk).slice(-LOG_TAIL_CHARS);
+      if (this.#options.logFile !== undefined) appendFileSync(this.#options.logFile, `${chunk}`);
+    };
     child.stdout.on("data", keep);
     child.stderr.on("data", keep);
     child.on("error", keep);
