@@ -1,7 +1,8 @@
 /**
  * `npm run interop`: builds the real programs that tests compare quord with, from the Go modules in
  * `tools/interop/`, into a folder of the user's cache. Needs Go and its module proxy.
- * `npm run interop -- NAME...` builds only the programs whose names begin so.
+ * `npm run interop -- NAME...` builds only the programs whose names begin so. Those of `ON_DEMAND`
+ * are built only in this way.
  */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -13,6 +14,8 @@ import { INTEGRATION, INTEGRATION_PACKAGES } from "./interop/integration/adaptat
 
 const BUILD = ["build", "-buildvcs=false"];
 const BUILD_TESTS = ["test", "-c", "-buildvcs=false"];
+/** For a large program whose speed no check measures: no inlining, and nothing for debuggers. */
+const QUICKLY = ["-gcflags=all=-l -dwarf=false", "-ldflags=-w"];
 const ROBUSTNESS: Adaptation = {
   added: "robustness",
   edits: [
@@ -63,6 +66,16 @@ const PROGRAMS: readonly Program[] = [
   ["etcd-3.5", "etcd-3.5", [...BUILD, "go.etcd.io/etcd/server/v3"]],
 ];
 
+/** These take many minutes to build, so the checks that run them build them at the first use. */
+const ON_DEMAND: readonly Program[] = [
+  ["kwok", "kwok", [...BUILD, "-ldflags=-w", "sigs.k8s.io/kwok/cmd/kwok"]],
+  [
+    "kube-apiserver",
+    "kube-apiserver",
+    [...BUILD, ...QUICKLY, "k8s.io/kubernetes/cmd/kube-apiserver"],
+  ],
+];
+
 /**
  * Go modules whose files tests read. The file `<name>.path` in the cache names a module's folder.
  */
@@ -74,6 +87,8 @@ const FOLDERS = [
 function buildAll(programs: readonly Program[]): void {
   mkdirSync(interopBin(), { recursive: true });
   for (const program of programs) buildOnce(program);
+  // Other checks may be reading the files below while one check builds its own program.
+  if (programs.every((program) => ON_DEMAND.includes(program))) return;
   for (const [name, module, folder] of FOLDERS) {
     const list = ["list", "-m", "-f", `{{.Dir}}${folder}`, module];
     const path = execFileSync("go", list, { cwd: folderOf("etcd") });
@@ -108,14 +123,17 @@ function buildOnce(row: Program): void {
   const fresh = `${program}.new`;
   const cwd = folderOf(module);
   if (tests !== undefined) args.unshift(adaptTests(cwd, tests));
-  execFileSync("go", [command!, "-o", fresh, ...args], { cwd, stdio: "inherit" });
+  // The newest Kubernetes may need a newer Go than etcd does. Go then fetches that one as a module.
+  const env = { ...process.env, ...(ON_DEMAND.includes(row) && { GOTOOLCHAIN: "auto" }) };
+  execFileSync("go", [command!, "-o", fresh, ...args], { cwd, env, stdio: "inherit" });
   // A rename is safe while tests are running the old program.
   renameSync(fresh, program);
   writeFileSync(note, digest);
 }
 
-const prefixes = process.argv.length > 2 ? process.argv.slice(2) : [""];
-const chosen = PROGRAMS.filter(([name]) => prefixes.some((prefix) => name.startsWith(prefix)));
+const prefixes = process.argv.slice(2);
+const isNamed = ([name]: Program): boolean => prefixes.some((prefix) => name.startsWith(prefix));
+const chosen = prefixes.length === 0 ? PROGRAMS : [...PROGRAMS, ...ON_DEMAND].filter(isNamed);
 if (chosen.length === 0) throw new Error(`there is no program called ${prefixes.join(" or ")}`);
 try {
   buildAll(chosen);

@@ -1,4 +1,5 @@
 /** Paths of the programs under test and of the real ones that they are compared with. */
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
@@ -40,6 +41,17 @@ export function needPeer(name: string): string {
   if (path !== undefined) return path;
   console.log(`skipped: ${name} not found; run: npm run interop`);
   process.exit(EXIT_SKIPPED);
+}
+
+/**
+ * Like `needPeer`, for a program that `npm run interop` builds only on demand. Builds the program
+ * first, unless it was built from the present module. A failed build ends the process.
+ */
+export function buildPeer(name: "kwok" | "kube-apiserver"): string {
+  const args = [join(ROOT, "tools", "interop.ts"), name];
+  const { status } = spawnSync(process.execPath, args, { stdio: "inherit" });
+  if (status !== 0) process.exit(status ?? 1);
+  return needPeer(name);
 }
 
 /**
