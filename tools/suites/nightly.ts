@@ -13,6 +13,7 @@ const ALL: readonly Suite[] = Object.values(SUITES).flat();
 /** Arguments for what a suite leaves out by default. Each gives a further run. */
 const VARIANTS: Readonly<Record<string, readonly string[]>> = {
   sim: ["--copies"],
+  "control-plane": ["--newest"],
   // Kubernetes replaces pods by other rules with the feature gate MaxUnavailableStatefulSet.
   kubelet: ["--gate on"],
   pods: ["--gate on"],

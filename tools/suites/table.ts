@@ -73,6 +73,7 @@ export const SUITES: Groups = {
     ["kubernetes", "kubernetes/main.ts", 4, "as move, strace, root", "a hung disk and slow DNS"],
     ["stacked", "kubernetes/stacked.ts", 5, "as move, strace, root", "slow disks under kubeadm"],
     ["low-space", "kubernetes/low-space.ts", 3, "as move", "ten times the quota in updates"],
+    ["control-plane", "control-plane/main.ts", 2, "etcd, micromamba", "controllers and 30 nodes"],
     ["cuts", "cluster/cuts.ts", 10, "etcd, root", "networks are cut and delayed"],
     ["links", "links/main.ts", 20, "etcd, root", "members and backups catch up over slow links"],
     ["corruption", "corruption/main.ts", 15, "etcd", "200 damages to the files of members"],
