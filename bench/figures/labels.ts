@@ -8,6 +8,13 @@ export const LOAD_LABELS = {
   linearizable: "linearizable get, 100 clients",
   peak: "peak over all loads",
 
+  "whole-run": "the whole run",
+  "until-ready": "until kube-apiserver is ready",
+  requests: "kube-apiserver's requests",
+  commit: "a commit",
+  "wal-sync": "a sync of the WAL",
+  "after-kill": "first write after the leader's `kill -9`",
+
   "first-start": "first start",
   "cold-database": "database file not cached",
   "cold-directory": "no file cached",
@@ -60,6 +67,7 @@ export const METRIC_LABELS = {
   seconds: { name: "time", unit: "s" },
   afterReportsSeconds: { name: "time after the last report", unit: "s" },
   writesEach: { name: "most writes of one machine", unit: "" },
+  meanMs: { name: "mean latency", unit: "ms" },
   medianMs: { name: "median latency", unit: "ms" },
   p99Ms: { name: "p99 latency", unit: "ms" },
   failedCalls: { name: "failed requests", unit: "" },
@@ -74,6 +82,8 @@ export const METRIC_LABELS = {
   heldMib: { name: "anonymous memory", unit: "MiB" },
   diskReads: { name: "disk reads", unit: "" },
   writtenKib: { name: "disk writes", unit: "KiB" },
+  writtenMb: { name: "disk writes", unit: "MB" },
+  alerts: { name: "alerts", unit: "" },
   fileGb: { name: "database file", unit: "GB" },
 } as const;
 export type Metric = keyof typeof METRIC_LABELS;

@@ -2,6 +2,7 @@
 import { followers } from "../followers/ways.ts";
 import { largeStore } from "../size/measure.ts";
 import { besideEtcd, type Part } from "./compare.ts";
+import { controlPlane } from "./control-plane.ts";
 import { everyday } from "./everyday.ts";
 import { millionKeys } from "./million.ts";
 import { objects } from "./objects.ts";
@@ -15,6 +16,8 @@ const LARGE_VALUES = { count: 100, bytes: 1e6, members: 3, hasTls: true };
 /** The parts run in this order. The large store comes last, because it leaves the disk busy. */
 export const PARTS: Readonly<Record<PartName, Part>> = {
   three: besideEtcd(smallValues),
+  "control-plane": { ...besideEtcd(controlPlane({ isBusy: false })), namespace: "mount" },
+  "control-plane-busy": { ...besideEtcd(controlPlane({ isBusy: true })), namespace: "mount" },
   everyday: { measure: everyday, namespace: "mount" },
   large: besideEtcd(objects(LARGE_VALUES, ["create", "update", "catch-up", "connect-grpc"])),
   followers: besideEtcd(followers),

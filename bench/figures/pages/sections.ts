@@ -6,6 +6,22 @@ export const SECTIONS = {
 of 256 bytes to 100,000 keys, and gets one key. Each load follows a warm-up. Both programs get the
 same number of requests, so they hold the same data when their memory is read.`,
   },
+  "control-plane": {
+    title: "A Kubernetes control plane",
+    text: `Three members with kubeadm's flags and mutual TLS serve kube-apiserver, the controller
+manager and the scheduler of Kubernetes 1.34, with 30 simulated nodes and 240 pods. The cluster is
+filled, rests and rolls out releases. Then kube-apiserver restarts, all members are defragmented,
+and the leader is killed, as in [the suite](../internals/reliability.md#kubernetes). Each member has
+its own ext4 in memory, so a sync costs less than on a disk.
+
+Requests are those to the store, as kube-apiserver times them. The mean latencies leave out the
+failover. The alerts are those of etcd's monitoring mixin that would fire if the load before the
+restart went on. \`npm run bench -- control-plane\` names them, and shows each phase.`,
+  },
+  "control-plane-busy": {
+    title: "A control plane on a busy machine",
+    text: `The same control plane shares its cores with six processes that never rest.`,
+  },
   everyday: {
     title: "Light load",
     text: `Three members get eight requests per second for 30 s, after as many requests as ten
