@@ -156,7 +156,6 @@ export class KeyNodes {
   split(node: number, index: number): number {
     const right = this.add();
     this.#moveTail(node, index, right);
-    if (this.count(right) === 0) return right;
     const prefix = this.#prefix(node);
     this.#words(right)[this.#base(right) + PREFIX] = prefix;
     // New digests need every key of a node, and those lie far apart in memory.

@@ -133,18 +133,29 @@ test("a tree emptied key by key from either end can be filled again", () => {
   }
 });
 
-test("ascending keys leave full leaves behind", () => {
-  const pair = new Pair();
+/** A tree with one key for each number, inserted in this order. */
+function treeOf(numbers: readonly number[]): KeyTree {
+  const { tree, cursor, table } = new Pair();
   const key = new Uint8Array(8);
-  const view = new DataView(key.buffer);
-  for (let i = 0; i < 100_000; i++) {
-    view.setUint32(4, i);
-    pair.tree.seek(pair.cursor, key);
-    pair.tree.insert(pair.cursor, pair.table.add(key));
+  for (const number of numbers) {
+    new DataView(key.buffer).setUint32(4, number);
+    tree.seek(cursor, key);
+    tree.insert(cursor, table.add(key));
   }
-  assert.equal(pair.tree.live, 100_000);
-  // 1588 leaves of 512 bytes, and the inner nodes, in chunks of a thousand nodes.
-  assert.equal(pair.tree.byteLength, 2 * 1024 * 512 + 1024 * 1024);
+  assert.equal(tree.live, numbers.length);
+  return tree;
+}
+
+const ASCENDING: readonly number[] = Array.from({ length: 100_000 }, (_, i) => i);
+
+test("ascending keys leave nearly full leaves behind", () => {
+  // 1613 leaves of 512 bytes, and the inner nodes, in chunks of a thousand nodes.
+  assert.equal(treeOf(ASCENDING).byteLength, 2 * 1024 * 512 + 1024 * 1024);
+});
+
+test("keys that descend towards the end of a full leaf do not get a leaf each", () => {
+  const numbers = [...ASCENDING.slice(0, 63), ...ASCENDING.slice(63).reverse()];
+  assert.ok(treeOf(numbers).byteLength <= 2 * treeOf(ASCENDING).byteLength);
 });
 
 test("the space of a freed key goes to the next key of its size", () => {

@@ -255,7 +255,7 @@ export class KeyTree {
     const at = cursor.at[this.#height]!;
     const right = this.#splitFull(this.#leaves, leaf, at);
     const kept = this.#leaves.count(leaf);
-    if (right === NO_NODE || goesLeft(at, kept)) {
+    if (right === NO_NODE || at <= kept) {
       this.#leaves.insert(leaf, at, slot);
     } else {
       this.#leaves.insert(right, at - kept, slot);
@@ -275,7 +275,7 @@ export class KeyTree {
     const at = index + 1;
     const right = this.#splitFull(this.#inner, node, at);
     const kept = this.#inner.count(node);
-    if (right === NO_NODE || goesLeft(at, kept)) this.#fillEntry(node, at, child, level + 1);
+    if (right === NO_NODE || at <= kept) this.#fillEntry(node, at, child, level + 1);
     else this.#fillEntry(right, at - kept, child, level + 1);
     return right;
   }
@@ -288,12 +288,12 @@ export class KeyTree {
 
   /**
    * Splits a full node, and returns the new right node; NO_NODE if the node is not full. The split
-   * is in the middle. But if the new entry belongs at the end, as when keys ascend, the node stays
-   * full and the right node begins empty.
+   * is in the middle. But if the new entry belongs at the end, as when keys ascend, only the last
+   * entry moves. If none moved, each of many descending keys would split the same full node.
    */
   #splitFull(nodes: KeyNodes, node: number, at: number): number {
     if (nodes.count(node) < NODE_ENTRIES_MAX) return NO_NODE;
-    return nodes.split(node, at === NODE_ENTRIES_MAX ? at : NODE_ENTRIES_MAX >>> 1);
+    return nodes.split(node, at === NODE_ENTRIES_MAX ? at - 1 : NODE_ENTRIES_MAX >>> 1);
   }
 
   #growRoot(right: number): void {
@@ -368,12 +368,4 @@ export class KeyTree {
     for (let i = 0; i < this.#inner.count(node); i++) live += this.#inner.get(node, i, LIVE);
     return live;
   }
-}
-
-/**
- * Whether an entry for position `at` belongs to the left half, which has `kept` entries after a
- * split.
- */
-function goesLeft(at: number, kept: number): boolean {
-  return at < kept || (at === kept && kept < NODE_ENTRIES_MAX);
 }
