@@ -161,6 +161,10 @@ const LINES: ByRelease<string> = {
     "quordctl put files/b.txt '{'",
     "quordctl import profiles.properties --prefix profiles/ > /dev/null && QUARKUS_PROFILE=staging quordctl run --env profiles/ --for quarkus -- env | grep 6543 | sort",
   ],
+  "2b706dd4": [
+    "echo 'templates: [{key: files/a.json, target: first.json, reload: [touch, reloaded]}]' > first.yaml",
+    "quord agent --config first.yaml --once --no-reload 2> /dev/null && cat first.json && test ! -e reloaded",
+  ],
 };
 
 /** Sizes of files, durations, ids of leases, and what depends on them or on the start's timing. */

@@ -17,6 +17,7 @@ export const VERSIONS = [
   { commit: "45c30fc5", version: "1.2.0" },
   { commit: "d4e0d00e", version: "1.2.1" },
   { commit: "e2c763be", version: "1.3.0" },
+  { commit: "2b706dd4", version: "1.3.1" },
 ] as const;
 
 export type Release = (typeof VERSIONS)[number]["commit"];
