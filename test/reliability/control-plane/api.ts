@@ -67,7 +67,9 @@ export class Api {
   async listCached(path: string): Promise<Metadata[]> {
     const cached = `${path}?resourceVersion=0`;
     const list = await this.#repeat({ method: "GET", path: cached, accept: METADATA_ONLY });
-    return JSON.parse(list).items.map(({ metadata }: { metadata: Metadata }) => metadata);
+    // In this format, an empty list has null for its items.
+    const items: { metadata: Metadata }[] = JSON.parse(list).items ?? [];
+    return items.map(({ metadata }) => metadata);
   }
 
   async create(path: string, body: object): Promise<void> {
