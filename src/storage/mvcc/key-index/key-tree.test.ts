@@ -154,7 +154,13 @@ test("ascending keys leave nearly full leaves behind", () => {
 });
 
 test("keys that descend towards the end of a full leaf do not get a leaf each", () => {
-  const numbers = [...ASCENDING.slice(0, 63), ...ASCENDING.slice(63).reverse()];
+  const numbers = [...ASCENDING.slice(0, 63), ...ASCENDING.slice(63).toReversed()];
+  assert.ok(treeOf(numbers).byteLength <= 2 * treeOf(ASCENDING).byteLength);
+});
+
+test("ascending pairs that descend towards the end of a leaf do not get a leaf each", () => {
+  const descending = ASCENDING.slice(62).toReversed();
+  const numbers = [...ASCENDING.slice(0, 62), ...descending.map((number) => number ^ 1)];
   assert.ok(treeOf(numbers).byteLength <= 2 * treeOf(ASCENDING).byteLength);
 });
 

@@ -253,7 +253,7 @@ export class KeyTree {
   #insertInLeaf(cursor: TreeCursor, slot: number): number {
     const leaf = cursor.nodes[this.#height]!;
     const at = cursor.at[this.#height]!;
-    const right = this.#splitFull(this.#leaves, leaf, at);
+    const right = this.#splitFull(cursor, this.#height, at);
     const kept = this.#leaves.count(leaf);
     if (right === NO_NODE || at <= kept) {
       this.#leaves.insert(leaf, at, slot);
@@ -273,7 +273,7 @@ export class KeyTree {
     const left = this.#inner.get(node, index, CHILD);
     this.#inner.set(node, index, LIVE, this.#liveIn(left, level + 1));
     const at = index + 1;
-    const right = this.#splitFull(this.#inner, node, at);
+    const right = this.#splitFull(cursor, level, at);
     const kept = this.#inner.count(node);
     if (right === NO_NODE || at <= kept) this.#fillEntry(node, at, child, level + 1);
     else this.#fillEntry(right, at - kept, child, level + 1);
@@ -287,13 +287,17 @@ export class KeyTree {
   }
 
   /**
-   * Splits a full node, and returns the new right node; NO_NODE if the node is not full. The split
-   * is in the middle. But if the new entry belongs at the end, as when keys ascend, only the last
-   * entry moves. If none moved, each of many descending keys would split the same full node.
+   * Splits the cursor's node at `level`, and returns the new right node; NO_NODE if the node is not
+   * full. The split is in the middle. But if the new entry belongs at the end of the whole level,
+   * as when keys ascend, only the last entry moves. Elsewhere, keys that descend could split the
+   * same node again and again, and each time leave a nearly empty one that no later key reaches.
    */
-  #splitFull(nodes: KeyNodes, node: number, at: number): number {
+  #splitFull(cursor: TreeCursor, level: number, at: number): number {
+    const nodes = this.#nodesAt(level);
+    const node = cursor.nodes[level]!;
     if (nodes.count(node) < NODE_ENTRIES_MAX) return NO_NODE;
-    return nodes.split(node, at === NODE_ENTRIES_MAX ? at - 1 : NODE_ENTRIES_MAX >>> 1);
+    const isAtEnd = at === NODE_ENTRIES_MAX && isLastNode(this.#inner, cursor, level);
+    return nodes.split(node, isAtEnd ? at - 1 : NODE_ENTRIES_MAX >>> 1);
   }
 
   #growRoot(right: number): void {
@@ -368,4 +372,12 @@ export class KeyTree {
     for (let i = 0; i < this.#inner.count(node); i++) live += this.#inner.get(node, i, LIVE);
     return live;
   }
+}
+
+/** Whether the cursor's node at `level` is the last one of that level. */
+function isLastNode(inner: KeyNodes, cursor: TreeCursor, level: number): boolean {
+  for (let above = 0; above < level; above++) {
+    if (cursor.at[above]! < inner.count(cursor.nodes[above]!) - 1) return false;
+  }
+  return true;
 }
