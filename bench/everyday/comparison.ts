@@ -1,4 +1,4 @@
-/** A table with the figures of each program, and quord's as a share of each other's. */
+/** A table with the figures of each program, and the first one's as a share of each other's. */
 import { median } from "../../test/lib/figures.ts";
 import { CORES, table } from "../lib/report.ts";
 import type { Contender } from "./sides.ts";
@@ -27,7 +27,7 @@ export function printComparison(
   caption: readonly string[],
 ): void {
   const names = contenders.map(({ name }) => name);
-  const head = [CORES, ...names, ...names.slice(1).map((name) => `quord / ${name}`)];
+  const head = [CORES, ...names, ...names.slice(1).map((name) => `${names[0]} / ${name}`)];
   const lines = rows.map(([label, figures]) => {
     const shares = figures.slice(1).map((other) => cell(figures[0]! / other, 2));
     return [label, ...figures.map((figure) => cell(figure, digitsOf(figure))), ...shares];
