@@ -37,6 +37,8 @@ export class Meter {
   /** Returns the usage since the last call, or since the construction. */
   async read({ store, api, apiServer }: Plane): Promise<Usage> {
     const { nodes } = store.cluster;
+    // This comes first, since a member's first page of metrics is no cost of the phase "start".
+    const usedSeconds = nodes.reduce((sum, { pid }) => sum + this.#newCpuSecondsOf(pid), 0);
     const page = parseMetrics(await api.get("/metrics"));
     const members = await Promise.all(
       nodes.map(async ({ pid, endpoint }) => this.#growthOf(pid, await metrics(endpoint))),
@@ -46,7 +48,7 @@ export class Meter {
     this.#totals = now;
     return {
       seconds: now.seconds - before.seconds,
-      cpuSeconds: nodes.reduce((sum, { pid }) => sum + this.#newCpuSecondsOf(pid), 0),
+      cpuSeconds: usedSeconds,
       writtenMb: now.writtenMb - before.writtenMb,
       flushes: now.flushes - before.flushes,
       peakMib: Math.max(...memory.map(({ peak }) => peak)),
