@@ -1,7 +1,8 @@
 /**
- * The alerts of etcd's monitoring mixin that a load can set off, at the thresholds of their
- * warnings. In Prometheus they fire after 5 to 15 minutes, which is longer than a run. So an alert
- * counts here if it would fire under a load that went on as it was measured.
+ * The alerts of etcd's monitoring mixin about delays, failures and elections, each at its lowest
+ * threshold. Those about missing members and the size of the database are left out. In Prometheus
+ * they fire after 5 to 15 minutes, which is longer than a run. So an alert counts here if it would
+ * fire under a load that went on as it was measured.
  */
 import { p99, type Samples, splitBy, total, where } from "./samples.ts";
 
