@@ -64,7 +64,11 @@ export async function runScenario(options: ScenarioOptions): Promise<Outcome> {
     say(`${options.program}: ${phase}; processes ${store.cluster.nodes.map(({ pid }) => pid)}`);
   };
   announce();
-  const onIncident = (subject: string, what: string) => incidents.push({ phase, subject, what });
+  const onIncident = (subject: string, what: string): void => {
+    incidents.push({ phase, subject, what });
+    // A run that fails returns no incidents, and a program that has ended is the likeliest cause.
+    if (subject in programs) say(`${subject} ${what}`);
+  };
   const plane = await Plane.start(store, { programs, logs, onIncident });
   const begin = async (next: Phase): Promise<void> => {
     await afterPhase?.(phase, plane);
