@@ -71,7 +71,8 @@ function splitEnd({ rows, isLeaf, fillBytes }: Division, from: number): number {
 
 /**
  * The leaf ends before the first row that needs another page. With large values it goes on until
- * its pages are nearly full: bbolt would give two values of 4 KiB three pages.
+ * its pages are nearly full: bbolt would give two values of 4 KiB three pages. A row of more than
+ * half a page counts as large too, whatever its value, since it would otherwise stay alone.
  */
 function fullEnd({ rows, pageSize }: Division, from: number, emptyShareMax: number): number {
   let bytes = PAGE_HEADER_BYTES;
@@ -80,6 +81,7 @@ function fullEnd({ rows, pageSize }: Division, from: number, emptyShareMax: numb
     const size = ELEMENT_BYTES + rows.keyBytes(row) + rows.valueBytes(row);
     const capacity = pageSize * Math.ceil(bytes / pageSize);
     hasLarge ||= rows.valueBytes(row) >= LARGE_VALUE_BYTES;
+    hasLarge ||= PAGE_HEADER_BYTES + 2 * size > pageSize;
     const mayEnd = row > from && (!hasLarge || capacity - bytes <= emptyShareMax * capacity);
     if (mayEnd && bytes + size > capacity) return row;
     bytes += size;

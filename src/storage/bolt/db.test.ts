@@ -242,6 +242,25 @@ test("a new file's first commit is written even when empty, and gives two valid 
   assert.deepEqual(file.open().bucketNames(), []);
 });
 
+test("repacking takes no more pages where two rows with short values exceed a page", () => {
+  for (const bytes of [520, 1008]) {
+    const file = new MemoryFile(PAGE_BYTES);
+    const db = file.open();
+    for (let number = 0; number < 250; number++) {
+      db.bucket("key").put(keyOf(number), valueOf(number, bytes));
+    }
+    committed(file, db);
+    const before = db.sizeInPages;
+    db.defragment();
+    while (db.isDefragmenting) {
+      finish(file, db.shrink(50));
+      committed(file, db);
+    }
+    const used = db.sizeInPages - db.freePages;
+    assert.ok(used <= before, `from ${before} to ${used} pages, with values of ${bytes} bytes`);
+  }
+});
+
 test("a commit without changes is none", () => {
   const file = new MemoryFile();
   const db = file.open();
