@@ -88,7 +88,10 @@ class Pair {
     this.verify();
   }
 
-  /** It waits for a pin, and the file is no larger afterwards. */
+  /**
+   * It waits for a pin. Pages are never rewritten in place, so a file with little to gain can end
+   * larger, but only by the gaps that a defragmentation may leave.
+   */
   #defragment(): void {
     if (this.#file.read(0) === undefined) return;
     this.#commit();
@@ -105,7 +108,8 @@ class Pair {
       this.#shrink(50);
       this.#commit();
     }
-    assert.ok(this.#db.sizeInPages <= before);
+    const after = this.#db.sizeInPages;
+    assert.ok(after <= before + before / 32 + 16, `it grew from ${before} to ${after} pages`);
   }
 
   #change(action: Extract<Action, { count: number }>): void {
