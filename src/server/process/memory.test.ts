@@ -210,6 +210,22 @@ test("the timer measures at each tick while the process works, and each second w
   assert.deepEqual([0, 10, 5, 0].map(measurementsIn2s), [2, 20, 10, 2]);
 });
 
+test("only near a hard limit does a start wait for a collection, whenever it has grown", () => {
+  const collectionsUnder = (hardMib: number): number[] => {
+    let heldMib = 0;
+    const collectedAt: number[] = [];
+    const gauge = new MemoryGauge({
+      limitBytes: 128 * MIB,
+      hardLimitBytes: () => hardMib * MIB,
+      heldBytes: () => heldMib * MIB,
+      collectAtOnce: () => collectedAt.push(heldMib),
+    });
+    for (heldMib of [80, 90, 97, 99, 102, 98, 103]) gauge.checkStart();
+    return collectedAt;
+  };
+  assert.deepEqual([128, 256, Infinity].map(collectionsUnder), [[97, 102, 103], [], []]);
+});
+
 for (const [limitMib, expected] of [
   [128, ["size at 76", "speed at 49"]],
   [1024, []],

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { cgroupFolders, polledKernelText } from "../../common/command-line/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import type { MemoryBudget, MemoryLevel, MemoryPort } from "../api/index.ts";
+import { collectAtOnce } from "./full-collection.ts";
 import type { HeapLimit } from "./heap.ts";
 import { memoryUsage } from "./process-usage.ts";
 
@@ -49,6 +50,8 @@ const SAMPLE_AGAIN_MS = 5;
  */
 const SAMPLE_WORK_MS = 10;
 const SAMPLE_IDLE_MS = 1000;
+/** A start that is short of memory stops for a collection when it has grown by this share. */
+const START_GROWTH_SHARE = 1 / 32;
 /** Time between two readings of the hard limit, which may change while the process runs. */
 const LIMIT_MS = 1000;
 /**
@@ -88,6 +91,8 @@ export interface MemoryGaugeOptions {
   readonly idleMs?: () => number;
   /** Starts a collection of garbage. */
   readonly collect?: () => void;
+  /** Collects garbage before it returns. */
+  readonly collectAtOnce?: () => void;
   /** Called when the engine should begin or cease to save memory at the cost of CPU time. */
   readonly favour?: (goal: "size" | "speed") => void;
   /** Called at most every `REPORT_MS` while requests are refused, with fields for the log. */
@@ -104,6 +109,7 @@ const DEFAULTS: Required<Omit<MemoryGaugeOptions, "limitBytes">> = {
   sleep,
   idleMs: () => performance.nodeTiming.idleTime,
   collect: () => {},
+  collectAtOnce,
   favour: () => {},
   onScarce: () => {},
   onNewLimit: () => {},
@@ -144,6 +150,8 @@ export class MemoryGauge implements MemoryPort {
   #sampledAt = Number.NEGATIVE_INFINITY;
   #reportedAt = Number.NEGATIVE_INFINITY;
   #collectedAt = Number.NEGATIVE_INFINITY;
+  /** The least bytes that `checkStart` has seen since its last collection. */
+  #leastAtStart = 0;
   #favoursSize = false;
   /** Bytes that were admitted since the last measurement. */
   #promised = 0;
@@ -202,6 +210,22 @@ export class MemoryGauge implements MemoryPort {
       this.#measure(hasWorked ? SAMPLE_AGAIN_MS : SAMPLE_IDLE_MS);
     });
     every(LIMIT_MS, () => this.#readLimit());
+  }
+
+  /**
+   * Call this often during a start. A start can refuse nothing, and makes garbage faster than V8
+   * collects it in steps. Near a hard limit it would be killed, so it waits for whole collections.
+   */
+  checkStart(): void {
+    if (!this.hasHardLimit) return;
+    this.#measure(0);
+    const [{ bytes }, limitBytes] = [this.#held, this.#hardLimitBytes];
+    this.#leastAtStart = Math.min(this.#leastAtStart, bytes);
+    if (bytes < LEVELS.scarce * limitBytes) return;
+    if (bytes < this.#leastAtStart + START_GROWTH_SHARE * limitBytes) return;
+    this.#options.collectAtOnce();
+    this.#measure(0);
+    this.#leastAtStart = this.#held.bytes;
   }
 
   admits(bytes: number, hasBegun = false): boolean {

@@ -48,6 +48,8 @@ import { openTracer } from "./traces.ts";
  * Time after which the server begins to measure its event loop, so that the start does not count.
  */
 const LOOP_METER_MS = 250;
+/** Time between two checks of memory while the store and the log are loaded. */
+const START_CHECK_MS = 10;
 
 /**
  * How long a stop may wait for proposed writes, counted from its start. It leaves most of the
@@ -255,8 +257,18 @@ async function openServer(
   // Loading a store makes garbage, and the member's own timers do not run yet.
   const timers: Timer[] = [];
   memory.watch((ms, work) => timers.push(every(ms, work).unref()));
-  const opening = KvServer.open(dir, { ...options, config: fitting, directoryId }, host);
+  if (memory.hasHardLimit) timers.push(every(START_CHECK_MS, () => memory.checkStart()).unref());
+  // Raft then copies the log's committed entries to have them applied again, too fast for any
+  // timer. A flush follows each batch of them.
+  let isReplaying = (): boolean => false;
+  const flush = (): void => {
+    options.flush();
+    if (isReplaying()) memory.checkStart();
+  };
+  const opening = KvServer.open(dir, { ...options, flush, config: fitting, directoryId }, host);
   const server = await opening.finally(() => timers.forEach((timer) => timer.stop()));
+  const { commit } = server.member.raftStatus();
+  isReplaying = (): boolean => server.member.state.appliedIndex < commit;
   server.api.connections.limit = connectionLimit();
   memory.sockets = () => server.api.connections.size;
   await guard.begin(server.member.ids.memberId, server.member.raftStatus().term);
