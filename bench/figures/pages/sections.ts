@@ -15,7 +15,8 @@ and the leader is killed, as in [the suite](../internals/reliability.md#kubernet
 its own ext4 in memory, so a sync costs less than on a disk.
 
 Requests are those to the store, as kube-apiserver times them. The mean latencies leave out the
-failover. The alerts are those of etcd's monitoring mixin that would fire if the load before the
+failover. Each program times its own commits and compactions. The alerts are those of etcd's
+monitoring mixin on latency, failures and leader changes that would fire if the load before the
 restart went on. \`npm run bench -- control-plane\` names them, and shows each phase.`,
   },
   "control-plane-busy": {
