@@ -231,8 +231,8 @@ const STATE_PLANTS: readonly Plant[] = [
       },
       {
         file: "storage/mvcc/restore.ts",
-        find: "Math.max(restoring.newestMain, state.compactedRevision, scheduled, 1)",
-        replace: "Math.max(restoring.newestMain, 1)",
+        find: "Math.max(state.index.newestMain, state.compactedRevision, scheduled, 1)",
+        replace: "Math.max(state.index.newestMain, 1)",
       },
     ],
   },
