@@ -7,12 +7,12 @@ const PANELS: readonly Choice<string>[] = [
   ["three", "put-100", "perSecond", "Puts per second"],
   ["three", "linearizable", "perSecond", "Linearizable gets per second"],
   ["three", "put-100", "p99Ms", "p99 latency of puts"],
+  ["control-plane", "whole-run", "cpuSeconds", "CPU time under Kubernetes"],
   ["large", "create", "seconds", "First 100 puts of 1 MB, TLS"],
   ["everyday", "rate-8", "cpuMsPerSecond", "CPU time at 8 requests per second"],
   ["reboot-2gib", "cold-directory", "seconds", "Start of 2 GiB after a reboot"],
   ["three", "peak", "memoryMib", "Peak memory, a small store"],
   ["million", "rest", "memoryMib", "Memory, a million keys"],
-  ["backup", "backup", "seconds", "Backup of 200 MB"],
 ];
 
 const COLORS: Readonly<Record<Kind, string>> = { quord: "#0969da", etcd: "#8c959f" };

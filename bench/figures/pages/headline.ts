@@ -21,6 +21,15 @@ export const ROWS: readonly Choice<Text>[] = [
     { en: "Linearizable gets per second, three members", zh: "每秒线性一致读，三节点" },
   ],
   [
+    "control-plane",
+    "whole-run",
+    "cpuSeconds",
+    {
+      en: "CPU time of three members under a Kubernetes control plane",
+      zh: "承载 Kubernetes 控制平面时三个节点的 CPU 时间",
+    },
+  ],
+  [
     "large",
     "create",
     "seconds",
