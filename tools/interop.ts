@@ -27,7 +27,7 @@ const ROBUSTNESS: Adaptation = {
       replace: "$&, listsAlarms(raftReq.Alarm)",
     },
     // Another request's delete of the same key does not show that a failed transaction was stored.
-    // See "The search for an order" in docs/internals/robustness.md.
+    // See "The search for an order" in test/reliability/robustness/README.md.
     {
       file: "robustness/validate/patch_history.go",
       find: /delArgs\[kv\]\s+if !ok/,

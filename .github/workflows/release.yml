@@ -1,4 +1,4 @@
-# A tag publishes a release. The steps are in tools/publish; see docs/internals/publishing.md.
+# A tag publishes a release. The steps are in tools/publish; see docs/internals/releases.md.
 name: Release
 
 on:

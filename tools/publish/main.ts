@@ -1,4 +1,4 @@
-/** The steps by which a tag publishes a release. docs/internals/publishing.md explains them. */
+/** The steps by which a tag publishes a release. docs/internals/releases.md explains them. */
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { QUORD_VERSION } from "../../src/common/command-line/version.ts";

@@ -38,7 +38,7 @@ export class NpmPackage implements Target {
     else if (!(await this.isUploaded())) await checkTrustedPublisher(this.#registry);
   }
 
-  /** Leaves out the empty version that only reserves the name: see docs/internals/publishing.md. */
+  /** Leaves out the empty version that only reserves the name: see docs/internals/releases.md. */
   async versions(): Promise<string[]> {
     return Object.keys((await this.#packument()).versions ?? {}).filter((one) => one !== "0.0.0");
   }

@@ -53,6 +53,6 @@ export async function checkTrustedPublisher(registry: string): Promise<void> {
 }
 
 function explained(problem: string, cause: unknown): Error {
-  const advice = 'see "Before the first release" in docs/internals/publishing.md';
+  const advice = 'see "Before the first release" in docs/internals/releases.md';
   return new Error(`${problem}; ${advice}\n${(cause as Error).message}`, { cause });
 }

@@ -39,7 +39,8 @@ export function manual(): Tree {
     .filter((path) => /\.(md|png|svg)$/.test(path))
     .map((path) => `docs/${path}`);
   const monitoring = globSync("deploy/{prometheus/*.rules.yaml,grafana/*.json}", { cwd: ROOT });
-  const front = ["README.md", "README.zh-CN.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"];
-  const paths = [...front, ...pages, ...monitoring];
+  const front = ["README.md", "README.zh-CN.md", "CONTRIBUTING.md", "SECURITY.md"];
+  const changes = ["CHANGELOG.md", "CHANGELOG-ARCHIVE.md"];
+  const paths = [...front, ...changes, ...pages, ...monitoring];
   return Object.fromEntries(paths.map((path) => [path, ownFile(`../../${path}`)]));
 }

@@ -1,4 +1,4 @@
-/** What must pass before a release, after `.ci/run`. See docs/internals/gate.md. */
+/** What must pass before a release, after `.ci/run`. See docs/internals/releases.md. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 /**
- * Visits every state of small clusters within the bounds of a story: docs/internals/explore.md.
+ * Visits every state of small clusters within the bounds of a story; see README.md here.
  * Read `search.ts` first, then `stories.ts`, `invariants.ts` and `model.ts` of each model.
  *
  *   npm run suite -- explore [STORY ...]

@@ -1,6 +1,6 @@
 /**
  * Cuts the power under real file systems, at the level of blocks. It needs root, loop devices and
- * FUSE, and installs its programs. docs/internals/power-cuts.md has the method.
+ * FUSE, and installs its programs. test/reliability/power/README.md has the method.
  *
  *   npm run suite -- power [--cuts 1000] [--seed 1] [--on ext4,xfs,btrfs] [SCENARIO ...]
  *   npm run suite -- power --planted [NAME ...]   finds the bugs of plants.ts

@@ -1,6 +1,6 @@
 /**
  * etcd's robustness tests, on a server with failpoints: the regression scenarios and each fault, on
- * quord (`quord/NAME`) and beside members of etcd (`mixed/NAME`). See docs/internals/robustness.md.
+ * quord (`quord/NAME`) and beside members of etcd (`mixed/NAME`). See README.md here.
  *
  *   npm run suite -- robustness [--only REGEXP] [--repeat N] [--attempts N] [--seed N]
  *                               [--program quord|etcd] [--any-speed]

@@ -1,6 +1,6 @@
 /**
  * etcd's integration tests, with a process in the place of each embedded server.
- * docs/internals/integration.md has the method.
+ * test/compatibility/etcd-suites/integration/README.md has the method.
  *
  *   npm run suite -- integration [--program quord|etcd] [--only REGEXP] [--lanes N] [--logs FOLDER]
  *   npm run suite -- integration --quick      the sample of CI

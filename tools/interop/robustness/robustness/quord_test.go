@@ -129,7 +129,7 @@ func run(t *testing.T, s scenarios.TestScenario, etcdMembers []int) {
 	if traits.NeedsSnapshot {
 		s.Failpoint = failpoint.UntilSnapshot(s.Failpoint)
 		// The blackhole blocks only the connections to a member. With its own settings, quord keeps up
-		// over the others, and needs no snapshot. See docs/internals/robustness.md.
+		// over the others, and needs no snapshot. See test/reliability/robustness/README.md.
 		s.Cluster.EnvVars = map[string]string{"ETCD_RAFT_READ_TIMEOUT": "2m", "QUORD_INFLIGHT_MESSAGES": "64"}
 	}
 	cluster, err := e2e.InitEtcdProcessCluster(t, &s.Cluster)
