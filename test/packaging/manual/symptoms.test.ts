@@ -1,51 +1,134 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { errorNames, fail } from "../../../src/wire/proto/index.ts";
+import { type ErrorName, errorNames, fail } from "../../../src/wire/proto/index.ts";
 import { ROOT } from "../../lib/binaries.ts";
 
-/**
- * The file in src/ that writes each message, by a part of it, unless it is an error of the API.
- * A search of all files would also find the advice that only recognizes a message.
- */
-const WRITERS: Readonly<Record<string, string>> = {
-  "connection refused": "common/base/system-error.ts",
-  "unknown authority": "wire/x509/verify.ts",
-  "is valid for": "wire/x509/hosts.ts",
-  "has expired": "wire/x509/verify.ts",
-  "first record": "wire/tls/text.ts",
-  too_many_pings: "wire/http2/frame-handler.ts",
-  "larger than max": "wire/grpc/grpc-call.ts",
-  "apply request": "consensus/member/checks/request-log.ts",
-  fdatasync: "server/data-dir/log-messages.ts",
-  heartbeat: "consensus/member/leader/heartbeat-monitor.ts",
-  ReadIndex: "consensus/member/reads/linearizable-reads.ts",
-  "clock drift": "consensus/peer/prober.ts",
-  "ID mismatch": "consensus/peer/compatibility.ts",
-  bootstrapped: "state/cluster/directories.ts",
-  unequal: "server/bootstrap/join.ts",
-  "permanently removed": "consensus/peer/local.ts",
-  "cannot lock": "storage/disk/lock.ts",
-  shadowed: "server/config/flags.ts",
-  damaged: "server/serve/damaged.ts",
-};
+/** Errors of the API that say nothing about the cluster: the request was wrong, or was given up. */
+const WRONG_REQUESTS: readonly ErrorName[] = [
+  "emptyKey",
+  "keyNotFound",
+  "valueProvided",
+  "leaseProvided",
+  "duplicateKey",
+  "invalidClientApiVersion",
+  "invalidSortOption",
+  "rollbackNoRevision",
+  "rollbackAhead",
+  "rollbackConflict",
+  "rollbackTooWide",
+  "rollbackTooMany",
+  "rollbackTooLarge",
+  "leaseExist",
+  "leaseTtlTooLarge",
+  "watchCanceled",
+  "memberBadUrls",
+  "memberNotFound",
+  "memberNotLearner",
+  "badLeaderTransferee",
+  "rootUserNotExist",
+  "rootRoleNotExist",
+  "userAlreadyExist",
+  "userNotFound",
+  "roleAlreadyExist",
+  "roleNotFound",
+  "roleEmpty",
+  "permissionNotGiven",
+  "roleNotGranted",
+  "permissionNotGranted",
+  "authNotEnabled",
+  "invalidAuthMgmt",
+  "passwordNotUsed",
+  "passwordTooLong",
+  "verifyOnlyKey",
+  "nameTooLong",
+  "invalidAuthOptions",
+  "notCapable",
+  "wrongDowngradeVersionFormat",
+  "invalidDowngradeTargetVersion",
+  "clusterVersionUnavailable",
+  "downgradeInProcess",
+  "noInflightDowngrade",
+  "unknownMethod",
+  "canceled",
+  "deadlineExceeded",
+  "contextCanceled",
+];
 
-const read = (...path: string[]): string => readFileSync(join(ROOT, ...path), "utf8");
+/** Logged errors that need no entry, because each reports only one failed request or attempt. */
+const SINGLE_FAILURES: readonly string[] = [
+  "Failed to monitor cluster version",
+  "Health check error",
+  "Validation on configuration change failed",
+  "serving HTTP failed",
+  "serving a client failed",
+  "serving a request to /v1/ failed",
+];
+
+/** Tests, and the advice that only recognizes a message which another file writes. */
+const NO_WRITERS = [
+  "**/*.test.ts",
+  "**/*testkit.ts",
+  "src/client/doctor/**",
+  "src/commands/quord/terminal/{events,failures}.ts",
+];
+
+const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
+
+const matches = (text: string, pattern: RegExp): string[] =>
+  Array.from(text.matchAll(pattern), ([, found]) => found!);
+
+/** Each source file without its comments, and with the strings of a sum joined into one. */
+const sources = globSync("src/**/*.ts", { cwd: ROOT, exclude: NO_WRITERS }).map((path) =>
+  read(path)
+    .replaceAll(/^\s*(\/\/|\/?\*).*/gm, "")
+    .replaceAll(/["'`] \+\s+["'`]/g, ""),
+);
+
+const alerts = globSync("deploy/prometheus/*.rules.yaml", { cwd: ROOT }).flatMap((path) =>
+  matches(read(path), /- alert: (\w+)/g),
+);
+
+const apiErrors = errorNames.map((name) => fail(name).message);
+
+/** The page quotes a message in a heading, or in a paragraph that begins with "Related:". */
+const quoted = matches(read("docs/guides/symptoms.md"), /^(### .*|Related: .*(?:\n.+)*)/gm).flatMap(
+  (text) => matches(text, /`([^`]+)`/g),
+);
 
 function isWritten(message: string): boolean {
-  if (errorNames.some((name) => fail(name).message === message)) return true;
-  const file = Object.entries(WRITERS).find(([part]) => message.includes(part))?.[1];
-  if (file === undefined) return false;
-  const code = read("src", file).replaceAll(/^\s*(\/\/|\/?\*).*/gm, "");
-  return code.replaceAll(/\$\{.*?\}/g, "…").includes(message);
+  if (apiErrors.includes(message) || alerts.includes(message)) return true;
+  const parts = message.split("…");
+  return sources.some((code) => parts.every((part) => code.includes(part)));
 }
 
-test("the product still has each message of the page of symptoms", () => {
-  const messages = read("docs/guides/symptoms.md").match(/(?<=^\| `)[^`]+/gm) ?? [];
-  assert.ok(messages.length >= 25);
+/** The page may leave out the end of a long message. */
+const isQuoted = (message: string): boolean => quoted.some((start) => message.startsWith(start));
+
+test("the product still writes each message that the page of symptoms quotes", () => {
+  assert.ok(quoted.length >= 150);
   assert.deepEqual(
-    messages.filter((message) => !isWritten(message)),
+    quoted.filter((message) => !isWritten(message)),
     [],
   );
+});
+
+test("the page of symptoms has each error of the API, except those for a wrong request", () => {
+  const missing = errorNames.filter((name) => !quoted.includes(fail(name).message));
+  assert.deepEqual(missing.toSorted(), WRONG_REQUESTS.toSorted());
+});
+
+test("the page of symptoms has each alert", () => {
+  assert.ok(alerts.length >= 25);
+  assert.deepEqual(
+    alerts.filter((alert) => !quoted.includes(alert)),
+    [],
+  );
+});
+
+test("the page of symptoms has each fixed text that is logged as fatal or as an error", () => {
+  const logged = sources.flatMap((code) => matches(code, /logger\.(?:fatal|error)\(\s*"([^"]+)"/g));
+  const missing = new Set(logged.filter((message) => !isQuoted(message)));
+  assert.deepEqual([...missing].toSorted(), SINGLE_FAILURES.toSorted());
 });
