@@ -148,5 +148,5 @@ export class Agent implements AgentContext {
   }
 }
 
-const NOT_RELOADED = "failed to reload the file; its previous contents stay in force";
+const NOT_RELOADED = "failed to reload the file; its previous contents stay in effect";
 const NOT_RESTORED = "a part that the reload has stopped does not start again; reload again";

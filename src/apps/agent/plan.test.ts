@@ -164,10 +164,13 @@ const MISTAKES: readonly (readonly [text: string, error: string])[] = [
   ["http:\n  listen: [':1', '8500']", '2: http.listen[1]: expected host:port, found "8500"'],
   ["http:\n  listen: unix:agent.yaml", "2: http.listen: agent.yaml exists, and is not a socket"],
   ["http:\n  cors: '*'", "2: http.cors: expected an origin"],
-  ["http:\n  listen: [::1]:8500", "2: a text that begins with [ or a quotation mark needs quotes"],
+  [
+    "http:\n  listen: [::1]:8500",
+    "2: a string that begins with [ or a quotation mark needs quotes",
+  ],
   [
     withCheck("{command: [cat, {file}]}"),
-    "4: services[0].check.command[1]: expected one value, found a map; a text that begins with { needs quotes",
+    "4: services[0].check.command[1]: expected one value, found a map; a string that begins with { needs quotes",
   ],
   [`${API}state-dir: ~/state`, "4: state-dir: only a shell knows ~"],
   [

@@ -50,7 +50,7 @@ export class Setting {
     this.#key = key;
     this.#offset = offset;
     this.#node = isAlias(node)
-      ? (node.resolve(source.document) ?? this.fail("a text that begins with * needs quotes"))
+      ? (node.resolve(source.document) ?? this.fail("a string that begins with * needs quotes"))
       : node;
   }
 
@@ -179,7 +179,7 @@ export class Setting {
     if (this.#isEmpty) this.fail("the value is missing");
     if (!isScalar(this.#node)) {
       const hint =
-        isMap(this.#node) && this.#node.flow ? "; a text that begins with { needs quotes" : "";
+        isMap(this.#node) && this.#node.flow ? "; a string that begins with { needs quotes" : "";
       this.fail(`expected one value, found ${this.#kind}${hint}`);
     }
     // Earlier releases start with such a file, so it is not refused as an empty value is.
@@ -304,9 +304,9 @@ export class Setting {
 const SYNTAX_ERRORS: Readonly<Record<string, string>> = {
   MULTIPLE_DOCS: "the file has more than one document",
   TAB_AS_INDENT: "YAML is indented with spaces, not with tabs",
-  "Alias cannot be an empty string": "a text that begins with * needs quotes",
-  TAG_RESOLVE_FAILED: "a text that begins with ! needs quotes",
-  "Unexpected scalar at node end": "a text that begins with [ or a quotation mark needs quotes",
+  "Alias cannot be an empty string": "a string that begins with * needs quotes",
+  TAG_RESOLVE_FAILED: "a string that begins with ! needs quotes",
+  "Unexpected scalar at node end": "a string that begins with [ or a quotation mark needs quotes",
 };
 
 function textOf(file: string, bytes: Uint8Array): string {

@@ -117,12 +117,12 @@ export function encodeMark({ reason, since }: Drain): Uint8Array {
 export function decodeRecord({ service, id }: KeyParts, value: Uint8Array): Instance {
   refuse(id === "" ? "its form is not ROOT/NAME/ADDRESS" : nameProblem(service));
   const { Addr, Metadata, Version, Tags, Meta, Health, Reason } = objectOf(value);
-  if (typeof Addr !== "string") throw new Error('an instance is JSON with a text "Addr"');
+  if (typeof Addr !== "string") throw new Error('an instance is JSON with a string "Addr"');
   refuse(addressProblem(Addr));
   if (Number(Version) > VERSION) refuse(`its "Version" is higher than ${VERSION}`);
   const tags = Tags ?? NO_TAGS;
   if (!Array.isArray(tags) || tags.some((tag) => typeof tag !== "string"))
-    throw new Error('"Tags" is not a list of texts');
+    throw new Error('"Tags" is not a list of strings');
   const health = Health === "failing" || Health === "drained" ? Health : "passing";
   const metadata = textsOf(Meta ?? Metadata);
   return { service, address: Addr, tags, metadata, health, reason: textOrEmpty(Reason) };

@@ -95,7 +95,7 @@ function waitOf({ reason, text, advice }: Readonly<Record<string, unknown>>): Wa
 
 /** In a finding, backticks mark the doctor's own commands, so a server's text has none. */
 function textOf(value: unknown): string {
-  if (typeof value !== "string") throw new Error("a text is missing");
+  if (typeof value !== "string") throw new Error("a string is missing");
   const text = value.length > TEXT_CHARS_MAX ? `${value.slice(0, TEXT_CHARS_MAX)}…` : value;
   return text.toWellFormed().replaceAll("`", "'");
 }

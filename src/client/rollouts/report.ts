@@ -96,6 +96,6 @@ function decodeKeys({ Key, Prefix, Revision, Count }: Fields): FileReport["keys"
 }
 
 function text(field: unknown): string {
-  if (typeof field !== "string" || field === "") throw new TypeError("expected a text");
+  if (typeof field !== "string" || field === "") throw new TypeError("expected a string");
   return field;
 }

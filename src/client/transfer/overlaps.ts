@@ -30,7 +30,7 @@ export async function overlapWarnings(read: Read, query: ImportQuery): Promise<s
   const keys = someOf(stale.map(({ name }) => quoteBytes(concatBytes([folder, name]))));
   const warning =
     `as properties or variables, the file's settings are also in other keys, which stay: ${keys}; ` +
-    `if a program reads them so, delete those, as --prune does, ${KEEP_WHOLE}`;
+    `delete these keys, as --prune does, if a program reads properties or variables, ${KEEP_WHOLE}`;
   return refusal ? [refusal, warning] : [warning];
 }
 

@@ -242,7 +242,7 @@ export function version(route: PeerRoute): Promise<PeerReply<PeerVersion>> {
 }
 
 function text(found: unknown = ""): string {
-  if (typeof found !== "string") throw new Error("not a text");
+  if (typeof found !== "string") throw new Error("not a string");
   return found;
 }
 

@@ -251,7 +251,7 @@ const STORAGE = {
   "bootstrap-defrag-threshold-megabytes": flag(
     "uint",
     0,
-    "defragment at the start if at least this much is free; 0 never does",
+    "defragment at startup if at least this much is free; 0 never does",
   ),
   "snapshot-count": flag(
     "uint64",

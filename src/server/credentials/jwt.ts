@@ -67,7 +67,7 @@ function timeIn(claims: Record<string, unknown>, name: "exp" | "nbf"): number | 
 }
 
 function identityIn({ username, revision }: Record<string, unknown>): Identity {
-  if (typeof username !== "string") throw new Error('the claim "username" is not a text');
+  if (typeof username !== "string") throw new Error('the claim "username" is not a string');
   if (typeof revision !== "number" || revision < 0) {
     throw new Error('the claim "revision" is not a number from 0 on');
   }

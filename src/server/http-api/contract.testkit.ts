@@ -400,7 +400,7 @@ function servicesContract(target: () => Target): void {
       ["api/a:1", '{"tags":[],}', /column 11: JSON allows no comma/],
       ["api/a:1", "[]", /JSON object/],
       ["api/a:1", '{"tag":[]}', /unknown field "tag"/],
-      ["api/a:1", '{"metadata":{"a":{}}}', /object of texts/],
+      ["api/a:1", '{"metadata":{"a":{}}}', /object of strings/],
       ["api/a:1", '{"health":"drained"}', /"passing" or "failing"/],
     ] as const) {
       assert.match((await api.put(`services/${path}`, body)).json.detail, detail);

@@ -92,7 +92,7 @@ const POLICY_SCHEMAS = {
         state: oneOf("ready", "pending", "partial", "unsupported", "unknown"),
         detail: TEXT,
       }),
-      "Whether the policy is in force on the member that answered",
+      "Whether the policy is in effect on the member that answered",
     ),
     stops: about(listOf(TEXT), "What the limits would stop now"),
     skippedRules: about(listOf(TEXT), "Rules about several keys, which are not enforced"),

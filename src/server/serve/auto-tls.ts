@@ -78,7 +78,7 @@ function reportDamage({ certFile, keyFile }: PairFiles, logger: Logger): void {
   try {
     parseKeyPair({ cert: String(readPem(certFile)), key: String(readPem(keyFile)) });
   } catch (error) {
-    const message = `${certFile} or ${keyFile} is damaged; delete both, and a start makes new ones`;
+    const message = `${certFile} or ${keyFile} is damaged; delete both, and quord creates new ones at startup`;
     logger.error(message, { error: systemErrorText(error as Error) });
   }
 }

@@ -179,7 +179,7 @@ function presenceIn(fields: Readonly<Record<string, unknown>>): Presence {
 }
 
 function textIn(value: unknown): string {
-  if (typeof value !== "string") throw new SyntaxError("a text is missing");
+  if (typeof value !== "string") throw new SyntaxError("a string is missing");
   return value;
 }
 

@@ -57,7 +57,7 @@ test("a damaged dump is refused", () => {
     [{ kvs: [pair, pair] }, /is set in line 1 already/],
     [{ kvs: [{ ...pair, value: "db1" }] }, /expected base64/],
     [{ kvs: [{ key: "YQ==", Value: "YQ==" }] }, /"Value" is unknown/],
-    [{ kvs: [1] }, /expected a text as "key"/],
+    [{ kvs: [1] }, /expected a string as "key"/],
   ] as const)
     assert.throws(() => readDump(json(file), "etcd"), cause);
 });

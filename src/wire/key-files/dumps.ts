@@ -150,7 +150,7 @@ function entryOf(source: Source, pair: Tree, format: DumpFormat): Entry {
   const unknown = unknownField(pair, PAIR_FIELDS[format]);
   if (unknown) source.fail(unknown.at, `the field ${quoteText(unknown.name)} is unknown`);
   const [key, value] = [field(pair, "key"), field(pair, "value")];
-  if (key?.kind !== "text" || key.text === "") source.fail(pair.at, 'expected a text as "key"');
+  if (key?.kind !== "text" || key.text === "") source.fail(pair.at, 'expected a string as "key"');
   const decoded = (tree: Tree) => base64Of(tree) ?? source.fail(tree.at, "expected base64");
   return {
     name: format === "etcd" ? decoded(key) : textToBytes(key.text),

@@ -120,7 +120,7 @@ const BAD_FILES: readonly (readonly [KeyFileFormat, file: string | Uint8Array, e
   ["yaml", "a: 1\n---\nb: 2", "line 2, column 1: a second document"],
   ["yaml", "a:\n\tb: 1", "line 2, column 1: Tabs are not allowed as indentation"],
   ["yaml", "a: !vault x", 'line 1, column 11: the tag "!vault" is unknown'],
-  ["yaml", "a: {{ .Values.a }}", "line 1, column 5: a name must be a text"],
+  ["yaml", "a: {{ .Values.a }}", "line 1, column 5: a name must be a string"],
   ["yaml", "a: &a [*a]", 'line 1, column 8: no anchor "a" ends before its alias'],
   ["yaml", "a: {<<: 1}", "line 1, column 5: << merges only maps"],
   ["yaml", "a: [!!binary /w==]", "line 1, column 14: a list is stored as JSON"],

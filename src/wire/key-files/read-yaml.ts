@@ -87,7 +87,10 @@ class YamlReader {
     if (isAlias(node)) return this.#aliased(node.source, at);
     const { anchor, tag } = node;
     if (tag !== undefined && !STANDARD_TAG.test(tag) && !this.#source.isWhole)
-      this.#source.fail(at, `the tag ${quoteText(tag)} is unknown; a text needs quotes before a !`);
+      this.#source.fail(
+        at,
+        `the tag ${quoteText(tag)} is unknown; a string needs quotes before a !`,
+      );
     // An anchor is undefined inside its own node, so that no tree can contain itself.
     if (anchor !== undefined) this.#anchors.delete(anchor);
     const before = this.#nodes++;
@@ -159,7 +162,7 @@ class YamlReader {
     if ("text" in name) return name;
     const [at, end] = node.range;
     if (this.#source.isWhole) return { kind: "text", at, text: this.#source.text.slice(at, end) };
-    return this.#source.fail(at, "a name must be a text; {{ and [ need quotes");
+    return this.#source.fail(at, "a name must be a string; {{ and [ need quotes");
   }
 
   #merged(value: Tree, at: number): Member[] {

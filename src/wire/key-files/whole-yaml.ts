@@ -22,8 +22,8 @@ type Options = ConstructorParameters<typeof Composer>[0];
 const PROBLEMS: Partial<Record<ErrorCode, string>> = {
   BAD_DQ_ESCAPE: "unknown escape: write \\\\ for a backslash, or use single quotes",
   BAD_INDENT: "the indentation is wrong, or a bracket is not closed",
-  BAD_SCALAR_START: "a text that begins with this character needs quotes",
-  BLOCK_AS_IMPLICIT_KEY: "the next line is indented too far, or a text with a colon needs quotes",
+  BAD_SCALAR_START: "a string that begins with this character needs quotes",
+  BLOCK_AS_IMPLICIT_KEY: "the next line is indented too far, or a string with a colon needs quotes",
   BLOCK_IN_FLOW: "a comma or a closing bracket is missing",
   MISSING_CHAR: "a quote, bracket, comma, colon, dash or space is missing",
   MULTILINE_IMPLICIT_KEY: "a colon and a space are missing, or the indentation is wrong",

@@ -157,7 +157,7 @@ export function readPolicy(fields: unknown): PolicyReading {
 
 const EXPECTED = {
   version: `${VERSION}; another version needs a later quord`,
-  prefix: `a text of at most ${POLICY_LIMITS.prefixBytes} bytes`,
+  prefix: `a string of at most ${POLICY_LIMITS.prefixBytes} bytes`,
   maxBytes: "a size such as 64MiB, 2GB or 4096",
   maxKeys: "a whole number, 0 or more",
   maxDelete: "a whole number, 0 or more",

@@ -13,8 +13,8 @@ export function blanksWarning(key: string, before: string, after: string): strin
   if (FILE.test(name) || !isJsonList(before) || !isJsonList(after)) return undefined;
   const isList = isStructured(name, after);
   if (isList === isStructured(name, before)) return undefined;
-  const change = isList ? "text becomes a list: put back" : "list becomes a text: remove";
-  return `as a property of Spring or Quarkus, this ${change} its blanks, ${KEEP_WHOLE}`;
+  const change = isList ? "string becomes a list: restore" : "list becomes a string: remove";
+  return `as a property of Spring or Quarkus, this ${change} its spaces, ${KEEP_WHOLE}`;
 }
 
 function isJsonList(text: string): boolean {

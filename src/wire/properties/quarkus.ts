@@ -80,13 +80,13 @@ export function quarkusRunWarnings(layers: readonly (readonly Property[])[]): st
   return [
     respelled.length > 0 &&
       `as variables, the names in quotes of ${shown(respelled.map(({ name }) => name))} lose ` +
-        `their case and signs: have them in the program's own file too, ${KEEP_WHOLE}`,
+        `their case and punctuation: also set these properties in the program's own file, ${KEEP_WHOLE}`,
     mixed.length > 0 &&
       `a list for a profile does not replace the list of an earlier prefix, so ${shown(mixed)} ` +
         `still count: give both lists the same profile or none, ${KEEP_WHOLE}`,
     misread.length > 0 &&
       `in variables, Quarkus finds the single values of the profile ${shown(misread)}, but not its ` +
-        `lists and maps: name the profile with only small letters and digits, ${KEEP_WHOLE}`,
+        `lists and maps: name the profile with only lowercase letters and digits, ${KEEP_WHOLE}`,
   ].filter((warning) => warning !== false);
 }
 

@@ -3,18 +3,22 @@ import { asJson, isYamlNull, type Source, type Tree, type Warn } from "../key-fi
 import { isOfQuarkus, isStructured, KEEP_WHOLE, propertyName } from "../properties/index.ts";
 import type { Tell } from "./spring-documents.ts";
 
+// The examples in these warnings are fixed, because a value from the file may be a secret.
 export const SLASH_IN_NAME =
-  "as a property, this slash will become a dot: put the name in brackets for Spring, " +
-  "use run --for quarkus for a name of MicroProfile";
+  "in a property name, this slash will become a dot, so a/b is read as a.b: " +
+  'put the name in brackets for Spring, as in "[a/b]", use run --for quarkus for a MicroProfile name';
 export const TEXT_AS_JSON =
-  "as a property, this text will be read as JSON: begin it with a space to keep it text";
+  'as a property, this string will be read as JSON, so "[1]" becomes a list and "null" is empty: ' +
+  "begin the string with a space";
 const JSON_AS_TEXT =
-  "as a property, this will be the text null or {}, since its name has dots: nest the name";
+  "the program will get the string null or {}, not an empty value, because the name has dots: " +
+  "nest the name, as in db: {password: null}";
 const NUMBER_AS_TEXT =
-  "Spring would spell this number otherwise, and the key has it as typed: put it in quotes";
+  "Spring reads numbers such as 1.10, 022 and 1_000 as 1.1, 18 and 1000, " +
+  "but the key stores this number as typed: put it in quotes";
 const DECIMAL_AS_NAME =
-  "Spring reads this number as one name, but as a property it will be split at its dot: " +
-  'write the name with quotes and brackets, as in "[1.5]"';
+  "Spring reads a number such as 1.5 as one name, but the key's name will be split at its dot, " +
+  'into 1 and 5: write the name with quotes and brackets, as in "[1.5]"';
 
 /** Spring puts a name in brackets if YAML reads the name as a number. */
 const DECIMAL = /^[+-]?(?:\d[\d_]*\.[\d_]*|\.\d[\d_]*)(?:[Ee][+-]?\d+)?$/;

@@ -65,7 +65,7 @@ test("the answer of Consul's /v1/kv/ is read as a dump", () => {
 test("a dump is read and checked beyond the pairs that show its format", () => {
   const pairs = Array.from({ length: 1100 }, (_, n) => ({ key: `${n}`, flags: 0, value: "" }));
   assert.equal(read({}, JSON.stringify(pairs)).length, 1100);
-  assert.throws(() => read({}, JSON.stringify([...pairs, {}])), /expected a text as "key"/);
+  assert.throws(() => read({}, JSON.stringify([...pairs, {}])), /expected a string as "key"/);
 });
 
 test("no value of a piped .env file with quotes makes it .properties", () => {

@@ -59,7 +59,7 @@ export function readIni(source: Source, options: ImportOptions, warn?: Warn): Tr
       const cut = SEPARATOR.exec(text)?.index ?? text.indexOf(":");
       if (cut <= 0) source.fail(at, `expected NAME = VALUE${adviceFor(text, lines[next - 2])}`);
       const name = text.slice(0, cut).trim();
-      if (name.includes(":")) say(at, "a colon without a blank after it is part of the name");
+      if (name.includes(":")) say(at, "a colon without a space after it is part of the name");
       const start = next;
       if (joinsIndented) while (continuesValue(lines[next], indent)) next++;
       const first = { text: text.slice(cut + 1), at };

@@ -16,7 +16,8 @@ const ADVICE = "name the active profiles with --profile, or choose one with --do
 const NO_SEPARATOR =
   "this line separates no documents: Spring needs exactly #--- with no comment above or below";
 const NOT_LATIN1 =
-  "Spring would read this line as Latin-1, and the key has it as typed: write \\u escapes";
+  "Spring reads a .properties file as Latin-1, so é becomes Ã©, but the key stores é: " +
+  "write \\u escapes such as \\u00e9";
 
 /** Two or more of the common Chinese characters in GBK. */
 const CHINESE_RUN = /(?:[\xb0-\xd7][\xa1-\xfe]){2,}/g;

@@ -42,7 +42,10 @@ function scalarReader(say: Tell): (plain: string, at: number) => string | undefi
     const [, sign = "", digits] = INTEGER.exec(plain.replaceAll(/(?<=\w)_/g, "")) ?? [];
     if (digits === undefined) return undefined;
     if (!/^0\d/.test(digits)) return sign + BigInt(digits);
-    say(at, "Spring reads this number as octal: put it in quotes to keep its digits");
+    say(
+      at,
+      "Spring reads this number as octal, so 022 becomes 18: put it in quotes to keep its digits",
+    );
     return sign + BigInt(`0o${digits}`);
   };
 }

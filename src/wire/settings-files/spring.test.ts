@@ -101,7 +101,10 @@ test("with a profile, YAML has Spring's words and integers", () => {
 test("with a profile, a setting that will not come back as it was gets a warning", () => {
   assert.match(yaml("a: {text/html: 1}", "x"), /put the name in brackets/);
   assert.match(yaml("a: '[1]'", "x"), /read as JSON/);
-  assert.match(properties("a.b/c=1\nd.e=[1]", { profiles: ["x"] }), /brackets.*\n.* read as JSON/);
+  assert.match(
+    properties("a.b/c=1\nd.e=[1]", { profiles: ["x"] }),
+    /slash will become a dot.*\n.* read as JSON/,
+  );
 });
 
 test("a run of Latin-1 letters or signs is not taken for GBK", () => {

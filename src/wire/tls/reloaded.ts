@@ -18,7 +18,7 @@ export interface ReloadedOptions<T> {
   readonly logger?: Pick<ConnectionLogger, "info" | "warn"> | undefined;
 }
 
-const STAY = "their previous contents stay in force";
+const STAY = "their previous contents stay in effect";
 
 /**
  * A value that is read from files, and read again after a file has changed. While the files are

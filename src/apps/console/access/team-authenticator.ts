@@ -62,7 +62,7 @@ export class TeamAuthenticator implements Authenticator {
 
   async signIn({ name, password }: Readonly<Record<string, unknown>>, peer: string) {
     if (!isText(name) || !isText(password)) {
-      throw new Problem(400, 'the body must have the texts "name" and "password"');
+      throw new Problem(400, 'the body must have the strings "name" and "password"');
     }
     const principal = await this.#limited(networkOf(peer), name, () =>
       this.#verify(name, password),

@@ -94,7 +94,7 @@ async function setPermission(
 function textIn(body: ApiRequest["body"], name: string): string {
   const text = body[name];
   if (typeof text === "string" && text !== "") return text;
-  throw new Problem(400, `the ${name} must be a text that is not empty`);
+  throw new Problem(400, `the ${name} must be a string that is not empty`);
 }
 
 function passwordIn(body: ApiRequest["body"]): string {

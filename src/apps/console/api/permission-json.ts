@@ -66,5 +66,5 @@ function keyIn({ key, keyBase64 }: Fields): Uint8Array {
   if (typeof key === "string") return textToBytes(key);
   const bytes = typeof keyBase64 === "string" ? base64ToBytes(keyBase64) : undefined;
   if (bytes !== undefined) return bytes;
-  throw new Problem(400, "a key must be a text in key, or base64 in keyBase64");
+  throw new Problem(400, "a key must be a string in key, or base64 in keyBase64");
 }

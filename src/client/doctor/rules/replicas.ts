@@ -43,7 +43,7 @@ function judge(member: ExaminedMember, examination: Examination): Finding {
     return warning(
       `${name} is behind`,
       `${lag} Its clients wait for their reads, or get old values.`,
-      "After a start it catches up by itself. Otherwise check its disk, and the network between it and the leader.",
+      "After a restart, the replica catches up by itself. Otherwise check its disk, and the network between it and the leader.",
     );
   }
   const isServing = member.status !== undefined && stallOf(member) === undefined;

@@ -40,7 +40,7 @@ export function shares({ members }: Examination): Finding[] {
       level: "warning",
       title: `${what} ${listOf(named.map(nameOf))}`,
       detail: sentences.join(" "),
-      next: `${ADVICE.get(resource) ?? "Mend its program."} \`quordctl usage --holders\` shows all holders.`,
+      next: `${ADVICE.get(resource) ?? "Fix the program that causes this usage."} \`quordctl usage --holders\` shows all holders.`,
     };
   });
 }

@@ -15,7 +15,7 @@ import type { Core } from "../core.ts";
 export function pointOf(value: Argument, name: string): Point {
   if (typeof value === "number") return { kind: "revision", revision: wholeNumber(value, name, 1) };
   const text = isDate(value) ? value.toJSON() : value;
-  if (typeof text !== "string") throw wrong(name, "a revision, a valid Date or a text", value);
+  if (typeof text !== "string") throw wrong(name, "a revision, a valid Date or a string", value);
   try {
     return parsePoint(text);
   } catch (error) {

@@ -116,7 +116,7 @@ class Instances extends Mirror implements Service {
   #instanceOf({ key, bytes }: Entry): Instance | undefined {
     const instance = decodeEndpoint(bytes, parseJson);
     if (instance === undefined)
-      this.report(invalid(key, [{ message: 'an instance is JSON with a text "Addr"' }]));
+      this.report(invalid(key, [{ message: 'an instance is JSON with a string "Addr"' }]));
     return instance;
   }
 }

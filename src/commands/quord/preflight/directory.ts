@@ -34,7 +34,7 @@ async function checkContents(config: Config, found: Inspection | undefined): Pro
   if (found.refusals.length > 0) return found.refusals.map(stop);
   return [
     ok(`${path} has member ${idToHex(found.memberId)} of cluster ${idToHex(found.clusterId)}`),
-    ...found.corrections.map((fault) => note(`quord corrects this at its start: ${fault}`)),
+    ...found.corrections.map((fault) => note(`quord corrects this at startup: ${fault}`)),
     ...(await checkRights(config)),
   ];
 }

@@ -39,7 +39,7 @@ export async function checkFlags(
   const config = await withMembersFile(makeConfig(flags, { defaultHost }), findings);
   openCredentials(config, SILENT);
   if (config.forceNewCluster)
-    findings.push(note("--force-new-cluster removes all other members at each start"));
+    findings.push(note("--force-new-cluster removes all other members at each startup"));
   if (!findings.some(isStop)) findings.unshift(ok("quord takes these settings"));
   return { config, findings };
 }

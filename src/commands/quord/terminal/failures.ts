@@ -49,7 +49,7 @@ const RULES: readonly Rule[] = [
     () => ["Choose a --data-dir that this user may write to, or run quord as its owner."],
   ],
   [/^the members file .* is not valid/, () => ["Each line names a member: m1=https://HOST:2380"]],
-  [/file descriptor limit/, () => ["Raise it before the start: ulimit -n 65536"]],
+  [/file descriptor limit/, () => ["Raise the limit before you start quord: ulimit -n 65536"]],
   [
     /: no such file/,
     (text, given) => [

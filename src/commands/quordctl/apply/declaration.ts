@@ -158,8 +158,8 @@ function listOf<T>(value: unknown, path: string, read: (item: unknown, path: str
 }
 
 function textOf(value: unknown, path: string): string {
-  if (typeof value !== "string") refuse(path, "expected a text; put it in quotes");
-  if (value.includes("\0")) refuse(path, "a text must not have a NUL byte");
+  if (typeof value !== "string") refuse(path, "expected a string; put it in quotes");
+  if (value.includes("\0")) refuse(path, "a string must not have a NUL byte");
   if (/^[\u2018-\u201E]/.test(value)) refuse(path, 'YAML has no curly quotes; type "');
   return value;
 }

@@ -29,11 +29,11 @@ test("a wrong file is refused with its field, before any call and without its va
     ["users:\n  a:\n  a:", /line 3.* line 2 already/],
     ["roles: {root: {read: [a]}}", /built in/],
     ["roles:\n  a:\n    read: a/, b/", /expected a list/],
-    ["roles:\n  a:\n    read:\n    -", /item 1: expected a text/],
+    ["roles:\n  a:\n    read:\n    -", /item 1: expected a string/],
     ["roles: {a: {read: [a/*]}}", /no wildcard/],
     ["roles: {a: {read: [\u201Ca/\u201D]}}", /curly quotes/],
     ["roles: {a: {read: [{from: b, to: a}]}}", /the range is empty/],
-    ["roles: {a: {read: [{from: b, to: }]}}", /expected a text/],
+    ["roles: {a: {read: [{from: b, to: }]}}", /expected a string/],
     ["policies: {a: {prefix: a, maxKeys: many}}", /policies.a: maxKeys must be/],
   ];
   for (const [stdin, error] of refusals) {

@@ -31,7 +31,7 @@ export const IMPORT_FLAGS = {
     CONTINUATION_CHOICES,
     stringFlag("what continues a value in INI: indent or backslash", "indent"),
   ),
-  "inline-comments": boolFlag("in INI, ; or # after a blank begins a comment"),
+  "inline-comments": boolFlag("in INI, ; or # after a space begins a comment"),
   "skip-directives": boolFlag("in INI, leave out lines such as !include"),
   "dry-run": boolFlag("show the differences, and fail if they would be refused"),
   "in-parts": boolFlag("write many transactions, and prune last; this is not atomic"),

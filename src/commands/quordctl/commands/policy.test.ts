@@ -115,7 +115,7 @@ test("a file is read as people save it, or refused with the cause", async (t) =>
     [`${FILE}maxKeys: 2`, /line 6, column 1: "maxKeys" is set in line 3 already/],
     ["prefix:\u00a0shop/", /no-break space/],
     ["prefix: a\nschema:\n\ttype: object", /line 3.*Tabs/],
-    ["prefix:\nmaxKeys: 10,000", /prefix must be a text.*maxKeys must be a whole number/],
+    ["prefix:\nmaxKeys: 10,000", /prefix must be a string.*maxKeys must be a whole number/],
     [`${FILE}---\n${FILE}`, /second document begins: the file may have only one/],
   ] as const) {
     assert.match((await ctl("policy set a -", file)).err, cause);

@@ -26,8 +26,8 @@ const set = defineSub({
 The file has a prefix, and any of maxBytes, maxKeys, maxDelete, parse, schema,
 audit and mode; - is standard input. The command says what the limits stop now,
 and lists the stored keys that do not parse or break the schema. It waits up to
---command-timeout until the policy is in force on all members, and names those
-on which it is not.`,
+--command-timeout until the policy is in effect on all members, and names each
+member on which the policy is not in effect.`,
   example: `
 printf 'prefix: shop/\\nmaxBytes: 64MiB\\nmaxDelete: 10\\n' > shop-policy.yaml
 quordctl policy set shop shop-policy.yaml --dry-run

@@ -64,7 +64,7 @@ function textOf({ database, log }: Verified, dir: DataDir): string {
     ? `is intact (${content})`
     : `is well-formed (${content}), but a changed value would not show: ` +
       "etcd or an earlier quord wrote to it last, so it has no checksum";
-  const torn = log.isTorn ? "; a start will cut off its last write, which is incomplete" : "";
+  const torn = log.isTorn ? "; its last write is incomplete, and is cut off at startup" : "";
   const text = `${database.path} ${verdict}\n${log.path} is intact up to entry ${log.lastIndex}${torn}\n`;
   if (database.isSafeForEtcd) return text;
   return (

@@ -189,13 +189,13 @@ const isObject = (value: unknown): value is object =>
 
 /** The fields of a registration: what each must be, and the test for it. */
 const FIELDS = new Map<string, readonly [string, (value: unknown) => boolean]>([
-  ["tags", ["a list of texts", (value) => Array.isArray(value) && value.every(isText)]],
+  ["tags", ["a list of strings", (value) => Array.isArray(value) && value.every(isText)]],
   [
     "metadata",
-    ["an object of texts", (value) => isObject(value) && Object.values(value).every(isText)],
+    ["an object of strings", (value) => isObject(value) && Object.values(value).every(isText)],
   ],
   ["health", ['"passing" or "failing"', (value) => value === "passing" || value === "failing"]],
-  ["reason", ["a text", isText]],
+  ["reason", ["a string", isText]],
 ]);
 
 function descriptionIn(body: Uint8Array): Omit<Offer, keyof Named> {

@@ -102,7 +102,7 @@ export const browserScenarios: Scenarios = {
 
   "Indent says when it turns a Java program's list into a text": async (scenario) => {
     const { page, goto, client, screenshot } = scenario;
-    const warning = page.getByText("this list becomes a text");
+    const warning = page.getByText("this list becomes a string");
     await client.put("indent/shop.hosts", '["a","b"]');
     await goto("/keys?key=indent/shop.hosts");
     await page.getByRole("button", { name: "Edit", exact: true }).click();

@@ -52,7 +52,7 @@ export async function showLease(request: ApiRequest): Promise<LeaseDetails> {
 export async function revokeLease(request: ApiRequest): Promise<{ deleted: number }> {
   const { id: text, keysDigest } = request.body;
   if (typeof text !== "string" || typeof keysDigest !== "string")
-    throw new Problem(400, "the body needs the texts id and keysDigest");
+    throw new Problem(400, "the body needs the strings id and keysDigest");
   const ID = idOf(text);
   const { time, keys } = await readLease(request, ID, { withKeys: true });
   if (time.leftSeconds < 0) throw new Problem(404, `the lease ${text} has ended already`);

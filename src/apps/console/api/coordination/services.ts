@@ -153,7 +153,7 @@ function detailsOf(row: Row, record: StoredRecord | undefined, createdMs: number
 export async function drainInstance(request: ApiRequest): Promise<object> {
   const { named, listing } = await instanceOf(request);
   const { reason = "" } = request.body;
-  if (typeof reason !== "string") throw new Problem(400, "reason must be a text");
+  if (typeof reason !== "string") throw new Problem(400, "reason must be a string");
   await drain(request.client, drainOrder(named, reason, listing), request.context);
   return {};
 }
@@ -168,7 +168,7 @@ export async function undrainInstance(request: ApiRequest): Promise<object> {
 async function instanceOf(request: ApiRequest): Promise<{ named: Named; listing: Listing }> {
   const { service, address } = request.body;
   if (typeof service !== "string" || typeof address !== "string")
-    throw new Problem(400, "the body needs the texts service and address");
+    throw new Problem(400, "the body needs the strings service and address");
   refuse(addressProblem(address));
   const { listing } = await readService(request, service);
   if (!rowsOf(listing).some((row) => row.address === address))
