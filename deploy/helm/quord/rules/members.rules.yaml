@@ -41,8 +41,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has replaced its damaged data."
           description: >-
-            The member's log names the damaged file. Check the machine's disk, and then delete the folder member.damaged-* in the
-            data directory.
+            The member's log names the damaged file. Check the machine's disk. The old data is in member.damaged-* in the
+            data directory. Delete it, unless the log says that it may hold the only copy of newer writes.
 
       - alert: QuordMemberWaits
         expr: quord_members_waiting == 1
