@@ -10,7 +10,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   "types of the oldest Node.js": ["tsc", "-p", "tools/oldest-node"],
   "types of the console's page": ["tsc", "-p", "src/apps/console-ui"],
   "types of the page's tests": ["tsc", "-p", "tools/console"],
-  lint: ["oxlint", "--deny-warnings", "src", "test", "tools", "bench"],
+  lint: ["oxlint", "--deny-warnings", "src", "test", "tools", "bench", "site"],
   format: ["biome", "format", "."],
   modules: ["node", "tools/tidy.ts"],
   "unused members": ["node", "tools/unused-members.ts"],

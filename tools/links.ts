@@ -45,7 +45,7 @@ function withFolders(files: Iterable<string>): Set<string> {
 }
 
 /** Blocks of code become empty lines: their paths are those of the reader's own machine. */
-function withoutBlocks(lines: readonly string[]): string[] {
+export function withoutBlocks(lines: readonly string[]): string[] {
   let isInBlock = false;
   return lines.map((line) => {
     if (line.trimStart().startsWith("```")) isInBlock = !isInBlock;
@@ -65,7 +65,7 @@ function brokenLinks(page: string, line: string, files: Files, paths: Set<string
 }
 
 /** The anchors of a page's headings, as GitHub makes them. A repeated one gets a number. */
-function anchorsOf(text: string): Set<string> {
+export function anchorsOf(text: string): Set<string> {
   const anchors = new Set<string>();
   for (const line of withoutBlocks(text.split("\n"))) {
     if (!/^#{1,6} /.test(line)) continue;
