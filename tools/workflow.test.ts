@@ -103,6 +103,15 @@ test("a release is checked before it is published, by a job that has no secret",
   assert.doesNotMatch(JSON.stringify(jobs.publish), /npm (ci|install)/);
 });
 
+test("the site is built without the right to write, and published only for the latest release", () => {
+  const { "build-site": build, "publish-site": deploy } = parse(read("workflows/release.yml")).jobs;
+  assert.deepEqual(build.permissions, { contents: "read", pages: "read" });
+  assert.deepEqual(deploy.needs, ["publish", "build-site"]);
+  assert.doesNotMatch(JSON.stringify(deploy), /npm |checkout/);
+  assert.match(deploy.steps[0].run, /releases\/latest/);
+  assert.equal(deploy.steps.at(-1).if, "steps.latest.outputs.tag == github.ref_name");
+});
+
 test("the night runs each suite whole, with the seeds of its date, and the planted bugs", () => {
   assert.match(nightly.at(-1)!.run!, /^npm run suite -- all /);
   const runs = nightlyRuns(new Date("1970-01-08T23:00Z"));

@@ -79,3 +79,47 @@ jobs:
       - run: NPM_REGISTRY=$(npm config get registry) node tools/publish/main.ts upload release
         env:
           GITHUB_TOKEN: ${{ github.token }}
+
+  # The generator's packages run here, so this job may not write.
+  build-site:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    container: node:24-bookworm
+    permissions:
+      contents: read
+      pages: read
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - id: pages
+        uses: actions/configure-pages@983d7736d9b0ae728b81ab479565c72886d7745b # v5.0.0
+      - run: npm run site -- --build --base "$BASE_PATH"
+        env:
+          BASE_PATH: ${{ steps.pages.outputs.base_path }}
+      - uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
+        with:
+          path: site/dist
+          # The default of one day would end before a failed `publish` is repeated.
+          retention-days: 30
+
+  publish-site:
+    needs: [publish, build-site]
+    # A prerelease has a hyphen, and before the first stable release GitHub has no latest one.
+    if: ${{ !contains(github.ref_name, '-') }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    concurrency: publish-site
+    environment: github-pages
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    steps:
+      # `publish` has marked the highest stable version. A patch of an older one leaves the site.
+      - id: latest
+        run: gh api "repos/$GITHUB_REPOSITORY/releases/latest" --jq '"tag=" + .tag_name' >> "$GITHUB_OUTPUT"
+        env:
+          GH_TOKEN: ${{ github.token }}
+      - if: steps.latest.outputs.tag == github.ref_name
+        uses: actions/deploy-pages@cd2ce8fcbc39b97be8ca5fce6e763baed58fa128 # v5.0.0
