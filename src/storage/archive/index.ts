@@ -1,7 +1,7 @@
 /**
  * Backups in an object store: snapshots, and segments of the log that follows them. Each backup
  * process writes a run of its own and overwrites nothing. Runs that continue each other form a
- * timeline. docs/reference/backup-format.md has the format.
+ * timeline. README.md in this directory has the format.
  *
  * Read `names.ts` and `envelope.ts`, then `run-writer.ts`, `timeline.ts` and `records.ts`. What to
  * read and what to delete is decided from names alone, in `plans/restore-plan.ts` and
