@@ -130,6 +130,7 @@ export const SUITES: Groups = {
     ["managers", "package/managers.ts", 10, "curl, root", "npm, pnpm, Yarn, Bun; five Node.js"],
     ["readme", "package/root-readme.ts", 1, "curl, root", "the commands of the READMEs"],
     ["site", "site/main.ts", 4, "chromium", "the manual's site and its search"],
+    ["tutorials", "tutorials/main.ts", 2, "etcd, micromamba, root", "the four tutorials, as typed"],
     ["examples", "package/main.ts", 2, "root", "examples, types, pnpm, three Node.js"],
     ["old-node", "package/old-node.ts", 1, "", "the libraries on Node.js 18 and 20"],
     ["deploy", "deploy/main.ts", 1, "micromamba, Debian, root", "chart, compose file, alerts"],
