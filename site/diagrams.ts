@@ -20,7 +20,8 @@ export async function drawDiagram(source: string): Promise<void> {
   await mermaid.registerPlugins([flowchart, sequence]);
   mkdirSync(join(STAGE, "diagrams"), { recursive: true });
   for (const [name, theme] of Object.entries(THEMES)) {
-    mermaid.initialize({ theme });
+    // Boxes that are only as wide as their labels keep the text larger on a phone.
+    mermaid.initialize({ theme, flowchart: { minNodeWidth: 0 } });
     const { svg } = await mermaid.render("diagram", source);
     writeFileSync(join(STAGE, fileOf(source, name)), withOwnSize(svg));
   }
@@ -31,7 +32,7 @@ function withOwnSize(svg: string): string {
   const [, width, height] = /viewBox="\S+ \S+ (\S+) ([^"]+)"/.exec(svg)!;
   return svg.replace(/<svg[^>]*>/, (tag) =>
     tag
-      .replaceAll(/ (?:width|height|style)="[^"]*"/g, "")
+      .replaceAll(/ (?:width|height)="[^"]*"/g, "")
       .replace("<svg", `<svg width="${width}" height="${height}"`),
   );
 }

@@ -1,5 +1,5 @@
 /** Recognizes a message in a query, which may be a part of the message or a whole log line. */
-import { wordsOf } from "./words.ts";
+import { termOf, wordsOf } from "./words.ts";
 
 /** Many messages begin with these words, and people often leave them out. */
 const PREFIX = /^(?:(?:Error|etcdserver|quord|mvcc|auth|grpc|x509|tls): )+/;
@@ -31,7 +31,9 @@ export function matchOf(query: readonly string[], { words, pieces }: Message): n
   if (isTelling && pieces.every((piece) => longestRun(query, piece) === piece.length)) {
     return Math.max(run, own.length) + 1;
   }
-  const isPart = run === query.length && (run > 2 || (run === 2 && own.length <= 4));
+  // "take a snapshot" names a task, although it is also a part of "cannot take a snapshot".
+  const termsNeeded = query[0] === own[0] ? 2 : 3;
+  const isPart = run === query.length && query.filter(termOf).length >= termsNeeded;
   return isPart || run >= TELLING_WORDS ? run + run / (words.length + 1) : 0;
 }
 

@@ -106,8 +106,12 @@ export class Search {
 const isMessage = (code: string): boolean =>
   code.includes(" ") && !/^(?:-|(?:quord|etcd)(?:ctl|utl)? )/.test(code);
 
-/** From 1 to 2: grows with the share of the query's neighbouring terms that are neighbours here. */
+/**
+ * 3 if the heading is the query. Otherwise from 1 to 2, by the share of the query's neighbouring
+ * terms that are also neighbours in the section.
+ */
 function phraseFactor({ heading, lines }: Section, phrase: readonly string[]): number {
+  if (termsOf(heading).join() === phrase.join()) return 3;
   if (phrase.length < 2) return 1;
   const text = ` ${termsOf([heading, ...lines].join(" ")).join(" ")} `;
   const pairs = phrase.slice(1).filter((term, at) => text.includes(` ${phrase[at]} ${term} `));

@@ -8,18 +8,44 @@ const FILLERS: ReadonlySet<string> = new Set(
   why will with would you your`.split(/\s+/),
 );
 
+/** The manual's word for each word that users of other stores type in its place. */
+const SYNONYMS: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    auth: "authentication",
+    cert: "certificate",
+    config: "configuration",
+    db: "database",
+    defrag: "defragmentation",
+    env: "environment",
+    folder: "directory",
+    k8s: "kubernetes",
+    majority: "quorum",
+    max: "maximum",
+    node: "member",
+    recover: "recovery",
+    ssl: "tls",
+    txn: "transaction",
+  }).map(([word, ours]) => [stemmer(word), stemmer(ours)]),
+);
+
 const WORD = /\p{Script=Han}+|(?:(?!\p{Script=Han})[\p{L}\p{N}])+/gu;
 
 /** Chinese has no spaces, so each pair of neighbouring characters counts as a word. */
 export function wordsOf(text: string): string[] {
-  return (text.toLowerCase().match(WORD) ?? []).flatMap((word) => {
+  // Node.js must not count as a node of a cluster.
+  const lower = text.toLowerCase().replaceAll("node.js", "nodejs");
+  return (lower.match(WORD) ?? []).flatMap((word) => {
     if (word.length < 3 || !/^\p{Script=Han}/u.test(word)) return [word];
     return Array.from({ length: word.length - 1 }, (_, at) => word.slice(at, at + 2));
   });
 }
 
 /** What the index stores for a word: its stem, or nothing for a filler. */
-export const termOf = (word: string): string | null => (FILLERS.has(word) ? null : stemmer(word));
+export function termOf(word: string): string | null {
+  if (FILLERS.has(word)) return null;
+  const stem = stemmer(word);
+  return SYNONYMS.get(stem) ?? stem;
+}
 
 export const termsOf = (text: string): string[] =>
   wordsOf(text).flatMap((word) => termOf(word) ?? []);

@@ -24,6 +24,7 @@ const PARTS = [
 /** Queries, and what the address of the first hit must match. */
 const QUESTIONS: readonly (readonly [string, RegExp])[] = [
   ["how do I restore a backup", /^docs\/guides\/(recovery|backups)/],
+  ["how to add a node", /^docs\/guides\/.*#add-/],
   ["replace a member", /^docs\/guides\//],
   ["renew certificates", /^docs\/(guides|reference)\/.*#.*(renew|certificate)/],
   ["租约", /zh-CN/],
