@@ -44,7 +44,7 @@ export interface CatalogView {
 }
 
 export interface CatalogOptions {
-  /** The path of a file that keeps the last state, for a start while the cluster is unreachable. */
+  /** The path of a file that keeps the last state, for startup while the cluster is unreachable. */
   readonly cacheFile?: string | undefined;
   /**
    * Called with each `BrokenRecord`, with failures of the cache file, and with a `StatusError` of

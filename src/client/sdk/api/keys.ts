@@ -10,8 +10,8 @@ export type Keys =
   | { readonly from: Bytes; readonly to?: Bytes; readonly prefix?: never };
 
 /**
- * A revision, or a time: a Date, or a text such as `10:05`, `15m ago`, `2026-03-01 10:05` or
- * RFC 3339. A text without a zone is in that of this process. A time stands for the newest revision
+ * A revision, or a time: a Date, or a string such as `10:05`, `15m ago`, `2026-03-01 10:05` or
+ * RFC 3339. A string without a zone is in local time. A time stands for the newest revision
  * that is not later.
  */
 export type Point = number | Date | string;

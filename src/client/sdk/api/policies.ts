@@ -46,7 +46,7 @@ export interface ListedPolicy extends StoredPolicy {
     | undefined;
 }
 
-/** Whether a change of a policy is in force on one member. */
+/** Whether a change of a policy is in effect on one member. */
 export interface PolicyMember {
   /** The member's name or, if that is unknown, its id in hexadecimal or its endpoint. */
   readonly member: string;
@@ -80,8 +80,8 @@ export interface PolicyResult {
 /** A policy is the key `quord-policies/NAME`, and these calls need the rights to that key. */
 export interface Policies {
   /**
-   * Creates or replaces a policy, and waits until it is in force on all members, at most for
-   * another `timeoutMs`. `maxBytes` may be a text such as `64MiB`. Rejects with
+   * Creates or replaces a policy, and waits until it is in effect on all members, at most for
+   * another `timeoutMs`. `maxBytes` may be a string such as `64MiB`. Rejects with
    * `InvalidArgumentError` for a wrong name or policy.
    */
   set(

@@ -45,7 +45,7 @@ export interface ConfigOptions<T> {
    */
   readonly onError?: ((error: Error) => void) | undefined;
   /**
-   * The path of a file that keeps the last good state, for a start while the cluster is unreachable
+   * The path of a file that keeps the last good state, for startup while the cluster is unreachable
    * or its state is invalid.
    */
   readonly cacheFile?: string | undefined;
