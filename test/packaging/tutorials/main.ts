@@ -1,7 +1,7 @@
 /**
- * `npm run suite -- tutorials [NAME...]`: types the pages of docs/tutorials, by default all, each in
- * an empty folder and a network namespace. Each `sh` block must print exactly the `text` block after
- * it, and fail only if that shows an error. At the end, no file and no process may be left.
+ * `npm run suite -- tutorials [NAME...]`: types the pages of docs/tutorials, by default all, each
+ * in an empty folder and a network namespace. Each `sh` block must print exactly the `text` block
+ * after it, and fail only if that shows an error. At the end, no file and no process may be left.
  */
 import { readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";

@@ -32,7 +32,7 @@ const UNORDERED = /is healthy|member m\d at|addr\.service\.internal/;
 /** Two outputs that a reader would take for the same have the same normal form. */
 export function normalForm(output: string): string {
   const masked = VARYING.reduce((text, pattern) => text.replaceAll(pattern, ""), output);
-  const lines = masked.trimEnd().split("\n");
+  const lines = masked.trimEnd().split(/ *\n/);
   const sorted = lines.filter((line) => UNORDERED.test(line)).sort();
-  return lines.map((line) => (UNORDERED.test(line) ? sorted.shift()! : line.trimEnd())).join("\n");
+  return lines.map((line) => (UNORDERED.test(line) ? sorted.shift()! : line)).join("\n");
 }
