@@ -1,5 +1,5 @@
 /**
- * The only differences from etcd that a comparison forgives. docs/reference/divergence.md holds the
+ * The only differences from etcd that a comparison forgives. README.md in this directory holds the
  * same table for readers; whoever changes one changes the other.
  */
 import {

@@ -1,5 +1,6 @@
 /**
  * Checks that docs/reference/compatibility.md lists everything that exists, with its true state.
+ * Three of its tables are in the README.md of this directory.
  */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
@@ -25,14 +26,19 @@ interface Row {
   readonly line: string;
 }
 
-const ROWS: readonly Row[] = readRows();
+const README_SECTIONS = new Set(["gRPC conventions", "Feature gates", "Log"]);
 
-function readRows(): Row[] {
+const ROWS: readonly Row[] = [
+  ...readRows("docs/reference/compatibility.md"),
+  ...readRows("test/compatibility/oracle/README.md").filter(({ section }) =>
+    README_SECTIONS.has(section),
+  ),
+];
+
+function readRows(page: string): Row[] {
   const rows: Row[] = [];
   let section = "";
-  for (const line of readFileSync(join(ROOT, "docs/reference/compatibility.md"), "utf8").split(
-    "\n",
-  )) {
+  for (const line of readFileSync(join(ROOT, page), "utf8").split("\n")) {
     if (line.startsWith("## ")) section = line.slice(3);
     if (!line.startsWith("| ") || line.startsWith("| --")) continue;
     const cells = line.split("|").map((cell) => cell.trim());

@@ -87,7 +87,7 @@ const ANNOUNCED = ["Grpc-Status", "Grpc-Message", "Grpc-Status-Details-Bin"].map
 
 /**
  * Changes an answer as Go's net/http does, through which etcd serves a port with TLS and HTTP.
- * These are the differences of "Frames" in docs/reference/divergence.md, so a further one fails.
+ * These are the differences of "Frames" in ../README.md, so a further one fails.
  */
 function throughNetHttp(items: readonly Item[]): Item[] {
   return items.flatMap((item): Item[] => {
