@@ -11,8 +11,8 @@ same number of requests, so they hold the same data when their memory is read.`,
     text: `Three members with kubeadm's flags and mutual TLS serve kube-apiserver, the controller
 manager and the scheduler of Kubernetes 1.34, with 30 simulated nodes and 240 pods. The cluster is
 filled, rests and rolls out releases. Then kube-apiserver restarts, all members are defragmented,
-and the leader is killed, as in [the suite](../../test/reliability/control-plane/README.md). Each member has
-its own ext4 in memory, so a sync costs less than on a disk.
+and the leader is killed, as in [the suite](../../test/reliability/control-plane/README.md).
+Each member has its own ext4 in memory, so a sync costs less than on a disk.
 
 Requests are those to the store, as kube-apiserver times them. The mean latencies leave out the
 failover. Each program times its own commits and compactions. The alerts are those of etcd's
