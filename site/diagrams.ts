@@ -10,6 +10,12 @@ import { STAGE } from "./pages.ts";
 /** Mermaid's theme for each theme of the site. */
 const THEMES = { light: "neutral", dark: "dark" } as const;
 
+/** A narrow diagram is scaled down less on a phone, so its text stays readable. */
+const NARROW = {
+  flowchart: { minNodeWidth: 0 },
+  sequence: { width: 80, height: 44, actorMargin: 16, diagramMarginX: 8, mirrorActors: false },
+} as const;
+
 function fileOf(source: string, theme: string): string {
   return `diagrams/${createHash("sha256").update(source).digest("hex").slice(0, 12)}-${theme}.svg`;
 }
@@ -20,8 +26,7 @@ export async function drawDiagram(source: string): Promise<void> {
   await mermaid.registerPlugins([flowchart, sequence]);
   mkdirSync(join(STAGE, "diagrams"), { recursive: true });
   for (const [name, theme] of Object.entries(THEMES)) {
-    // Boxes that are only as wide as their labels keep the text larger on a phone.
-    mermaid.initialize({ theme, flowchart: { minNodeWidth: 0 } });
+    mermaid.initialize({ theme, ...NARROW });
     const { svg } = await mermaid.render("diagram", source);
     writeFileSync(join(STAGE, fileOf(source, name)), withOwnSize(svg));
   }

@@ -23,6 +23,7 @@ export function markdownOptions(pages: Pages): MarkdownOptions {
         for (const { children } of tokens) redirectLinks(children ?? [], from, pages);
       });
       hideBracesFromVue(md);
+      keepFlagsWhole(md);
       renderBlocks(md);
     },
   };
@@ -53,6 +54,15 @@ function hideBracesFromVue({ renderer: { rules } }: MarkdownRenderer): void {
     const render = rules[name]!;
     rules[name] = (...args) => render(...args).replaceAll("{", "&#123;");
   }
+}
+
+/** A browser would break `--data-dir` at each hyphen. Longer flags must break to fit a phone. */
+function keepFlagsWhole({ renderer: { rules } }: MarkdownRenderer): void {
+  const render = rules.code_inline!;
+  rules.code_inline = (tokens, at, ...rest) => {
+    if (/^--\S{1,28}$/.test(tokens[at]!.content)) tokens[at]!.attrSet("class", "whole");
+    return render(tokens, at, ...rest);
+  };
 }
 
 function renderBlocks({ renderer: { rules } }: MarkdownRenderer): void {

@@ -15,7 +15,9 @@ export interface Message {
 }
 
 export function messageOf(text: string): Message {
-  const pieces = text.replace(PREFIX, "").split("…").map(wordsOf);
+  const rest = text.replace(PREFIX, "");
+  // One word, as in `quord: policy …`, needs its prefix to be recognized.
+  const pieces = (wordsOf(rest).length > 1 ? rest : text).split("…").map(wordsOf);
   return { words: wordsOf(text), pieces: pieces.filter(({ length }) => length > 0) };
 }
 
