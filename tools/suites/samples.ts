@@ -18,6 +18,7 @@ export const SAMPLES: readonly string[] = [
   "explore grow shrink grow-snapshot grow-late slow-follower elections replica old-votes file-removal",
   "console --quick --server quord --only ^(safety|keys|folder):",
   "site --quick",
+  "tutorials",
   "deploy --quick",
   "cli --quick --server quord --scenario ^(keys|transactions|examples)$",
   "backup --quick --seed 1",
