@@ -13,7 +13,7 @@ const THEMES = { light: "neutral", dark: "dark" } as const;
 /** A narrow diagram is scaled down less on a phone, so its text stays readable. */
 const NARROW = {
   flowchart: { minNodeWidth: 0 },
-  sequence: { width: 80, height: 44, actorMargin: 16, diagramMarginX: 8, mirrorActors: false },
+  sequence: { width: 80, height: 44, actorMargin: 40, diagramMarginX: 8, mirrorActors: false },
 } as const;
 
 function fileOf(source: string, theme: string): string {
