@@ -13,15 +13,38 @@ export type Commands = <Name extends string>(
   names: readonly Name[],
 ) => Record<Name, string>;
 
-export function guideCommands(page: string): Commands {
+/** An `sh` block, and the first `text` block before the next one. */
+export interface GuideStep {
+  readonly command: string;
+  /** Empty if the page shows no output. */
+  readonly output: string;
+}
+
+/** Like `Commands`, but each block comes with the output that the page shows for it. */
+export type GuideSteps = <Name extends string>(
+  heading: string,
+  names: readonly Name[],
+) => Record<Name, GuideStep>;
+
+export function guideSteps(page: string): GuideSteps {
   const sections = readFileSync(join(ROOT, page), "utf8").split(/^## |(?<![^])# /m);
   return <Name extends string>(heading: string, names: readonly Name[]) => {
     const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? "";
-    const blocks = [...section.matchAll(/^```sh\n(.*?)\n```/gms)];
-    assert.equal(blocks.length, names.length, `the commands under "${heading}"`);
-    return Object.fromEntries(names.map((name, i) => [name, blocks[i]![1]])) as Record<
-      Name,
-      string
-    >;
+    const blocks = [...section.matchAll(/^```(sh|text)\n(.*?)\n```/gms)];
+    const steps = blocks.flatMap(([, language, command], i) => {
+      const [, nextLanguage, next] = blocks[i + 1] ?? [];
+      return language === "sh" ? [{ command, output: nextLanguage === "text" ? next : "" }] : [];
+    });
+    assert.equal(steps.length, names.length, `the commands under "${heading}"`);
+    return Object.fromEntries(names.map((name, i) => [name, steps[i]])) as Record<Name, GuideStep>;
+  };
+}
+
+export function guideCommands(page: string): Commands {
+  const stepsOf = guideSteps(page);
+  return <Name extends string>(heading: string, names: readonly Name[]) => {
+    const steps = stepsOf(heading, names);
+    const commands = names.map((name) => [name, steps[name].command]);
+    return Object.fromEntries(commands) as Record<Name, string>;
   };
 }

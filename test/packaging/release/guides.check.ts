@@ -1,13 +1,22 @@
 /**
  * Types the guides from docs/guides/cluster.md to recovery.md, in their order, on one cluster. Then
  * it empties the machines, and types the variant of cluster-by-hand.md. The test changes only what
- * a reader is told to change: a member's name, the cluster's id, a revision and an address.
+ * a reader is told to change: a member's name, the cluster's id, a revision and an address. It
+ * compares the output of recovery.md's steps with the page. repairs.check.ts types damage.md.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { guideCommands } from "../../lib/manual/commands.ts";
+import { type GuideStep, guideCommands, guideSteps } from "../../lib/manual/commands.ts";
 import { eventually } from "../../lib/until.ts";
-import { bootSite, type Machine, MEMBERS, runSteps, type Shell, type Steps } from "./site.ts";
+import {
+  bootSite,
+  type Machine,
+  MEMBERS,
+  runSteps,
+  type Shell,
+  type Steps,
+  typeStep,
+} from "./site.ts";
 
 const cluster = guideCommands("docs/guides/cluster.md");
 const CLUSTER = cluster("A secure cluster on three machines", ["certify", "start", "check"]);
@@ -27,15 +36,21 @@ const BACKUP = backups("Start the backup", ["copy", "start", "check"]);
 const ENCRYPTION = backups("Encryption", ["start", "changeKey"]);
 const PIN = guideCommands("docs/guides/production.md")("Pin the cluster id", ["print", "set"]);
 
-const recovery = guideCommands("docs/guides/recovery.md");
+const recovery = guideSteps("docs/guides/recovery.md");
 const BEGIN = recovery("Before you begin", ["variables"]);
-const DELETED = recovery("Keys were deleted or overwritten", ["rollback"]);
-const COMPACTED = recovery("The history is compacted", ["rollback", "import"]);
-const MAJORITY = recovery("A majority is left", ["startEmpty"]);
-const ONE = recovery("One member is left", ["takeOver", "empty", "join"]);
-const RESTORE = recovery("Restoring a backup", ["stop", "restore", "start"]);
-const SNAPSHOT = recovery("Restoring a snapshot", ["restore"]);
-const AFTER = recovery("After a restore", ["backUp"]);
+const DELETED = recovery("Keys were deleted or overwritten", ["find", "preview", "apply", "check"]);
+const COMPACTED = recovery("The history is compacted", [
+  "find",
+  "preview",
+  "apply",
+  "import",
+  "check",
+]);
+const MAJORITY = recovery("A majority is left", ["startEmpty", "check"]);
+const ONE = recovery("One member is left", ["takeOver", "serves", "empty", "join", "check"]);
+const RESTORE = recovery("Restoring a backup", ["stop", "list", "restore", "start", "check"]);
+const SNAPSHOT = recovery("Restoring a snapshot", ["status", "stop", "restore", "start", "check"]);
+const AFTER = recovery("After a restore", ["backUp", "check"]);
 
 const variant = guideCommands("docs/guides/cluster-by-hand.md");
 const BY_HAND = {
@@ -53,8 +68,16 @@ const LOSE_DISK = "systemctl stop quord; rm -r /var/lib/quord/default";
 let on: Shell;
 
 const atWorkstation = (script: string) => on("workstation", `${EXPORTS}\n${script}`);
-const inRecovery = (member: Machine, script: string) => on(member, `${BEGIN.variables}\n${script}`);
+const inRecovery = (member: Machine, script: string) =>
+  on(member, `${BEGIN.variables.command}\n${script}`);
 const onAll = (script: string) => Promise.all(MEMBERS.map((member) => inRecovery(member, script)));
+const follow = (member: Machine, step: GuideStep) =>
+  typeStep(on, member, BEGIN.variables.command, step);
+const followOnAll = (step: GuideStep) => Promise.all(MEMBERS.map((member) => follow(member, step)));
+const atRevision = (step: GuideStep, to: string): GuideStep => ({
+  ...step,
+  command: step.command.replace("41", to),
+});
 
 const STEPS: Steps = {
   async "systemd finds no mistake in the units"() {
@@ -120,8 +143,7 @@ const STEPS: Steps = {
   async "deleted keys are rolled back"() {
     const before = await revision();
     await atWorkstation("quordctl del /app/ --prefix");
-    const printed = await inRecovery("m1", DELETED.rollback.replaceAll("41", before));
-    assert.match(printed, /^revision .* by root\n +deleted \/app/);
+    for (const step of Object.values(DELETED)) await follow("m1", atRevision(step, before));
     await allServe("blue");
   },
 
@@ -129,20 +151,20 @@ const STEPS: Steps = {
     const before = await revision();
     await atWorkstation(`quordctl put /app/colour wrong; quordctl compact $((${before} + 1))`);
     await backupHas("wrong");
-    const printed = await inRecovery("m1", COMPACTED.rollback.replaceAll("41", before));
-    assert.match(printed, /^revision .* by root\n +deleted \/app/m);
+    for (const step of [COMPACTED.find, COMPACTED.preview, COMPACTED.apply, COMPACTED.check])
+      await follow("m1", atRevision(step, before));
     await allServe("blue");
     await atWorkstation("quordctl put /app/colour wrong");
-    await inRecovery("m1", COMPACTED.import.replace("41", before));
+    await follow("m1", atRevision(COMPACTED.import, before));
     await allServe("blue");
   },
 
   async "a member that has lost its disk joins under a new id"() {
     const idOfThird = () => atWorkstation("quordctl member list | grep m3, | cut -d, -f1");
     const before = await idOfThird();
-    await inRecovery("m3", MAJORITY.startEmpty);
+    await follow("m3", MAJORITY.startEmpty);
     await allServe("blue");
-    await eventually(() => atWorkstation("quordctl doctor"));
+    await eventually(() => follow("m1", MAJORITY.check));
     assert.notEqual(await idOfThird(), before);
   },
 
@@ -151,15 +173,21 @@ const STEPS: Steps = {
     prints(`${METRICS.query} | grep -c '=> 1 '`, /^4$/),
 
   async "one member goes on alone, and the others join it"() {
-    await goOnWithThird(ONE.takeOver);
-    for (const member of MEMBERS.toReversed()) await on(member, ONE.join);
+    await goOnWithThird(async () => {
+      await follow("m3", ONE.takeOver);
+      await follow("m3", ONE.serves);
+    });
+    for (const member of MEMBERS.toReversed()) await follow(member, ONE.join);
+    await eventually(() => follow("m1", ONE.check));
     await finishRestore("blue");
   },
 
   async "the backup is restored"() {
     await atWorkstation("quordctl put /app/colour green");
     await backupHas("green");
-    await restore(RESTORE.restore);
+    await followOnAll(RESTORE.stop);
+    await follow("m1", RESTORE.list);
+    await restore(RESTORE);
     await finishRestore("green");
   },
 
@@ -167,7 +195,9 @@ const STEPS: Steps = {
     await atWorkstation(`
       ETCDCTL_ENDPOINTS=m1.example:2379 quordctl snapshot save /mnt/backups/snapshot.db
       quordctl put /app/colour lost`);
-    await restore(SNAPSHOT.restore);
+    await follow("m1", SNAPSHOT.status);
+    await followOnAll(SNAPSHOT.stop);
+    await restore(SNAPSHOT);
     await finishRestore("green");
   },
 
@@ -194,15 +224,15 @@ const STEPS: Steps = {
 
   async "by hand: a member is replaced"() {
     await on("m3", LOSE_DISK);
-    await replace(BY_HAND.replace, "m3", MAJORITY.startEmpty);
+    await replace(BY_HAND.replace, "m3", MAJORITY.startEmpty.command);
     await allServe("blue");
   },
 
   async "by hand: one member goes on alone, and gets a second one"() {
     await onAll(BY_HAND.list);
-    await goOnWithThird(BY_HAND.takeOver);
+    await goOnWithThird(() => inRecovery("m3", BY_HAND.takeOver));
     const append = "grep -o 'ETCD_.*' /mnt/printed >> /etc/default/quord";
-    await replace(BY_HAND.add, "m2", `${append}\n${MAJORITY.startEmpty}`);
+    await replace(BY_HAND.add, "m2", `${append}\n${MAJORITY.startEmpty.command}`);
     await serves("m2", "blue");
   },
 };
@@ -235,24 +265,25 @@ async function pinClusterId(): Promise<void> {
   for (const member of MEMBERS) await on(member, PIN.set.replace(/^ID=\w+/, `ID=${id}`));
 }
 
-async function goOnWithThird(command: string): Promise<void> {
+async function goOnWithThird(takeOver: () => Promise<unknown>): Promise<void> {
   await Promise.all([on("m1", LOSE_DISK), on("m2", LOSE_DISK)]);
-  await inRecovery("m3", command);
-  await Promise.all([on("m1", ONE.empty), on("m2", ONE.empty)]);
+  await takeOver();
+  await Promise.all([follow("m1", ONE.empty), follow("m2", ONE.empty)]);
   assert.ok(Number(await eventually(revision)) > 1e9);
 }
 
-async function restore(command: string): Promise<void> {
-  await onAll(RESTORE.stop);
-  for (const member of MEMBERS) await inRecovery(member, command);
-  await onAll(RESTORE.start);
+async function restore(steps: Record<"restore" | "start" | "check", GuideStep>): Promise<void> {
+  for (const member of MEMBERS) await follow(member, steps.restore);
+  await followOnAll(steps.start);
+  await eventually(() => follow("m1", steps.check));
 }
 
 async function finishRestore(colour: string): Promise<void> {
   await allServe(colour);
   await pinClusterId();
-  await inRecovery("m1", AFTER.backUp);
+  await follow("m1", AFTER.backUp);
   await backupHas(colour);
+  await follow("m1", AFTER.check);
 }
 
 /** Runs `member replace`, and starts the member when the command has printed its settings. */

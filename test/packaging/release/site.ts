@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import { run, writeTree } from "../../../tools/release/system.ts";
+import type { GuideStep } from "../../lib/manual/commands.ts";
+import { assertShown } from "../../lib/manual/output.ts";
 import { type Box, RELEASE } from "./box.ts";
 import { boot, makeGroup, shellOn, UNITS } from "./systemd.ts";
 
@@ -22,6 +24,10 @@ const HOSTS = MACHINES.map((machine) => `${addressOf(machine)} ${machine}.exampl
 const homeOf = (machine: Machine): string =>
   machine === "workstation" ? "/mnt" : `/mnt/root@${machine}.example:`;
 const SCP = 'scp() { cp "$@"; }';
+
+/** Lets script(1) open a terminal. */
+const TERMINALS =
+  "mkdir -p /dev/pts; mount -t devpts -o newinstance none /dev/pts; ln -sf pts/ptmx /dev/ptmx";
 
 /** Debian's unit without its sandbox, which systemd cannot set up in these machines. */
 const PROMETHEUS_UNIT = "[Service]\nUser=prometheus\nExecStart=/usr/bin/prometheus\n";
@@ -57,7 +63,8 @@ export async function bootSite(
     await shellOn(
       box,
       `ip address add ${addressOf(machine)}/24 dev eth0; ip link set eth0 up; ip link set lo up
-      echo "${HOSTS}" >> /etc/hosts; chmod 755 /mnt; mkdir -p ${homeOf(machine)}`,
+      echo "${HOSTS}" >> /etc/hosts; chmod 755 /mnt; mkdir -p ${homeOf(machine)}
+      ${TERMINALS}`,
     );
     boxes.set(machine, box);
   }
@@ -65,6 +72,21 @@ export async function bootSite(
     shellOn(boxes.get(machine)!, `cd ${homeOf(machine)}; ${SCP}\n${script}`);
   await Promise.all(machines.map((machine) => shell(machine, "dpkg -i /mnt/quord.deb")));
   return shell;
+}
+
+/**
+ * Types a step of a guide after the lines of `prelude`, and compares what it prints with the page.
+ * The step runs at a terminal, because the programs print other text for a person than for a script.
+ */
+export async function typeStep(
+  on: Shell,
+  machine: Machine,
+  prelude: string,
+  { command, output }: GuideStep,
+): Promise<void> {
+  const quoted = `${prelude}\n${command}`.replaceAll("'", "'\\''");
+  const bytes = await on(machine, `script -qec '${quoted}' /dev/null`);
+  assertShown(Buffer.from(bytes, "latin1").toString(), output);
 }
 
 /** Steps by their claims. */

@@ -4,12 +4,13 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { ROOT } from "../../lib/binaries.ts";
-import { guideCommands } from "../../lib/manual/commands.ts";
+import { guideSteps } from "../../lib/manual/commands.ts";
+import { assertShown } from "../../lib/manual/output.ts";
 import { freePort, freshDir, type Member, run, spawnMember } from "../../lib/processes.ts";
 import { eventually } from "../../lib/until.ts";
 
-const guide = guideCommands("docs/guides/recovery.md");
-const STEPS = guide("The root password is lost", ["certify", "start", "change"]);
+const guide = guideSteps("docs/guides/recovery.md");
+const STEPS = guide("The root password is lost", ["certify", "start", "change", "check"]);
 const NAMES = ["m1", "m2", "m3"];
 
 async function resetPassword(t: TestContext, scheme: "http" | "https"): Promise<void> {
@@ -57,15 +58,18 @@ async function resetPassword(t: TestContext, scheme: "http" | "https"): Promise<
   const here = (step: string): string =>
     step.replaceAll("23790", port).replaceAll("reset", `${dir}/reset`);
   await first!.stop();
-  await sh(here(STEPS.certify));
-  const [, , ...flags] = here(STEPS.start).split(/[\s\\]+/);
+  assertShown(await sh(`${STEPS.certify.command} 2>&1`), STEPS.certify.output);
+  const [, , ...flags] = here(STEPS.start.command).split(/[\s\\]+/);
   const opened = await start(0, flags);
-  await eventually(() => sh(`printf 'found\\nfound\\n' | ${here(STEPS.change)}`));
+  const change = `printf 'found\\nfound\\n' | ${here(STEPS.change.command)} 2>&1`;
+  assertShown(await eventually(() => sh(change)), STEPS.change.output);
   await opened.stop();
   await start(0);
 
   for (const i of NAMES.keys())
     assert.equal(await eventually(() => ctl(i, "--user root:found get a --rev 2")), "a\nold\n");
+  const check = `echo found | ${STEPS.check.command} --endpoints ${clients[0]} ${tls} 2>&1`;
+  assertShown(await sh(check), STEPS.check.output);
   await assert.rejects(ctl(0, "--user root:lost get a"), /authentication failed/);
   await assert.rejects(ctl(0, "get a"), /user name is empty|permission denied/);
   assert.doesNotMatch(await ctl(0, "--user root:found member list"), new RegExp(`:${port}\\b`));
