@@ -18,6 +18,9 @@ const VARYING = new RegExp(
   "g",
 );
 
+/** The characters that have a meaning in a regular expression. */
+const SPECIAL = /[$()*+.?[\\\]^{|}]/g;
+
 function normalize(text: string): string {
   return text
     .replaceAll(VARYING, (_, fixed?: string) => fixed ?? "#")
@@ -30,7 +33,7 @@ function normalize(text: string): string {
  * white space may differ. `...` in `shown` stands for any text, also for none.
  */
 export function assertShown(printed: string, shown: string): void {
-  const parts = shown.split("...").map((part) => RegExp.escape(normalize(part)));
+  const parts = shown.split("...").map((part) => normalize(part).replaceAll(SPECIAL, "\\$&"));
   const isShown = new RegExp(`^${parts.join(".*")}$`).test(normalize(printed));
   assert.ok(isShown, `the page shows:\n${shown}\nbut the command printed:\n${printed}`);
 }

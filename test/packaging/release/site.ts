@@ -76,7 +76,7 @@ export async function bootSite(
 
 /**
  * Types a step of a guide after the lines of `prelude`, and compares what it prints with the page.
- * The step runs at a terminal, because the programs print other text for a person than for a script.
+ * It runs at a terminal, because the programs print other text for a person than for a script.
  */
 export async function typeStep(
   on: Shell,
