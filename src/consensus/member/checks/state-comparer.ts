@@ -231,7 +231,8 @@ export class StateComparer {
 /**
  * For how long an outvoted member runs on. Whoever turns on one of etcd's checks expects the alarm
  * CORRUPT, which the leader can raise only while the member answers. A rare check is not waited
- * for, because the member votes meanwhile.
+ * for, because the member votes meanwhile. Only a member that is outvoted at startup waits, and
+ * only if its users and roles match. It sends no snapshots meanwhile.
  */
 function alarmWaitMs(checks: EtcdChecks): number {
   const compactMs = checks.checksCompactHashes ? checks.compactHashCheckMs : 0;

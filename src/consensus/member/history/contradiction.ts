@@ -2,6 +2,15 @@
  * Proofs that a leader's history is not this member's. None can succeed while all members keep what
  * they have written, however late or often a message arrives. Each function says what it has found,
  * or returns undefined.
+ *
+ * In two cases there is no proof:
+ *
+ * - The member returns late. Say that it stopped at revision 100, and that the reverted voters went
+ *   on from 90 to 200 and compacted past its last entry and revision. Their snapshot can then
+ *   replace its revisions 91 to 100. It can also do so if etcd created their revision 100.
+ * - Both histories have an entry with the same index and term, so the member appends the other
+ *   history to its own. This needs a leader that runs etcd, or a log that was just truncated at the
+ *   member's last committed entry. Only the comparison of states finds the mix.
  */
 import { api } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
