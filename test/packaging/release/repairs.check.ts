@@ -139,13 +139,18 @@ const STEPS: Steps = {
   async "the last leader takes over from two stale voters that have stopped"() {
     await revertTwoVoters("red", 6);
     await put("/app/size large");
-    // The stale voters wait so long that the third member wins the election.
-    await onEach(STALE_VOTERS, `systemctl stop quord; ${set("ELECTION_TIMEOUT=30000")}`);
-    await onEach(MEMBERS, "systemctl start --no-block quord");
-    await eventually(() =>
-      onEach(STALE_VOTERS, "curl -s localhost:2381/damage | grep 'only copy of newer writes'"),
-    );
-    await onEach(STALE_VOTERS, unset("ELECTION_TIMEOUT"));
+    await onEach(STALE_VOTERS, "systemctl stop quord");
+    await on("m3", "systemctl start --no-block quord");
+    // One stale voter runs at a time, so only the third member can win an election.
+    for (const member of STALE_VOTERS) {
+      await on(member, "systemctl start --no-block quord");
+      await eventually(async () => {
+        assert.match(
+          await on(member, "curl -s localhost:2381/damage"),
+          /only copy of newer writes/,
+        );
+      });
+    }
     await followOnEach(STALE_VOTERS, DIVERGED.copyStale);
     await follow("m3", DIVERGED.findWinner);
     await follow("m3", ONE.takeOver);
