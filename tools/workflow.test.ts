@@ -106,7 +106,7 @@ test("a release is checked before it is published, by a job that has no secret",
 test("the site is built without the right to write, and published only for the latest release", () => {
   const { "build-site": build, "publish-site": deploy } = parse(read("workflows/release.yml")).jobs;
   assert.deepEqual(build.permissions, { contents: "read", pages: "read" });
-  assert.deepEqual(deploy.needs, ["publish", "build-site"]);
+  assert.deepEqual([build.needs, deploy.needs], ["publish", "build-site"]);
   assert.doesNotMatch(JSON.stringify(deploy), /npm |checkout/);
   assert.match(deploy.steps[0].run, /releases\/latest/);
   assert.equal(deploy.steps.at(-1).if, "steps.latest.outputs.tag == github.ref_name");

@@ -80,8 +80,11 @@ jobs:
         env:
           GITHUB_TOKEN: ${{ github.token }}
 
-  # The generator's packages run here, so this job may not write.
+  # The generator's packages run here. So this job may not write, and begins when the release is out.
   build-site:
+    needs: publish
+    # A prerelease has a hyphen, and before the first stable release GitHub has no latest one.
+    if: ${{ !contains(github.ref_name, '-') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     container: node:24-bookworm
@@ -100,13 +103,11 @@ jobs:
       - uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
         with:
           path: site/dist
-          # The default of one day would end before a failed `publish` is repeated.
+          # The default of one day could end before a failed `publish-site` is repeated.
           retention-days: 30
 
   publish-site:
-    needs: [publish, build-site]
-    # A prerelease has a hyphen, and before the first stable release GitHub has no latest one.
-    if: ${{ !contains(github.ref_name, '-') }}
+    needs: build-site
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     concurrency: publish-site
