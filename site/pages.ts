@@ -9,7 +9,7 @@ export const REPOSITORY: string = join(SITE, "..");
 /** VitePress reads a copy of the pages here, where it finds its own packages. */
 export const STAGE: string = join(SITE, ".stage");
 
-const PATTERNS = ["README*.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs/**/*.md"];
+const PATTERNS = ["README*.md", "CHANGELOG*.md", "CONTRIBUTING.md", "SECURITY.md", "docs/**/*.md"];
 
 /** The Markdown of each page, by its path from the root of the checkout. */
 export type Pages = ReadonlyMap<string, string>;
@@ -17,7 +17,24 @@ export type Pages = ReadonlyMap<string, string>;
 export function readPages(): Pages {
   const paths = globSync(PATTERNS, { cwd: REPOSITORY }).map((path) => path.replaceAll("\\", "/"));
   const read = (path: string): string => readFileSync(join(REPOSITORY, path), "utf8");
-  return new Map(paths.sort().map((path) => [path, withoutComments(read(path))]));
+  return new Map(paths.sort().map((path) => [path, withoutComments(checked(path, read(path)))]));
+}
+
+/** GitHub shows these as text, but VitePress would run them as code, or read other files. */
+const VITEPRESS_SYNTAX: Readonly<Record<string, RegExp>> = {
+  "front matter": /^\uFEFF?---/,
+  "an include": /<!--\s*@include|^[ >]*<<</m,
+  "a table of contents": /\[\[toc\]\]/i,
+  "a container": /^[ >]*:::/m,
+  "a template in the first line of a code block": /(?:```|~~~).{0,200}(?:-vue|\{\{)/,
+  "a template in the title of an alert": /\[!\w{1,20}\].{0,200}\{\{/,
+};
+
+/** Returns `markdown`. Throws if the page has syntax that only VitePress knows. */
+export function checked(path: string, markdown: string): string {
+  const found = Object.entries(VITEPRESS_SYNTAX).find(([, syntax]) => syntax.test(markdown));
+  if (found === undefined) return markdown;
+  throw new Error(`${path} has ${found[0]}: the manual may use only GitHub's Markdown`);
 }
 
 /** The site shows all HTML as text, so the comments that mark generated parts must go first. */

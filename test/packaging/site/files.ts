@@ -25,6 +25,10 @@ export function checkFiles(dir: string, base: string, pages: Pages): string[] {
       .filter((link) => isBroken(link, address))
       .map((link) => `${address}: the link ${link} is broken`),
   );
+  for (const [address, html] of htmls) {
+    for (const source of valuesOf(html, /<[a-z][^<>]{0,300} src="((?:[a-z]+:)?\/\/[^"]+)"/g))
+      problems.push(`${address} loads ${source} from another host`);
+  }
   for (const [page, markdown] of pages) {
     const ours = valuesOf(htmls.get(addressOf(page))!, /<h\d id="([^"]*)"/g);
     const missing = [...anchorsOf(markdown)].filter((anchor) => !ours.includes(anchor));
