@@ -64,14 +64,15 @@ const SIZE = {
  * How often a function runs before TurboFan compiles it. Under everyday load, most of a member's
  * functions do not run often enough to repay that work. At full load, they reach the `late` count
  * within seconds. `early` must be V8's default, which differs in each version of Node.js and cannot
- * be read. So only the version that releases contain gets this setting.
+ * be read. So only the version that releases contain gets this setting, and not under `--jitless`.
  */
-const OPTIMIZE = process.version.startsWith("v24.")
-  ? {
-      late: "--invocation-count-for-turbofan=30000",
-      early: "--invocation-count-for-turbofan=10000",
-    }
-  : { late: "", early: "" };
+const OPTIMIZE =
+  process.version.startsWith("v24.") && HAS_MAGLEV && "WebAssembly" in globalThis
+    ? {
+        late: "--invocation-count-for-turbofan=30000",
+        early: "--invocation-count-for-turbofan=10000",
+      }
+    : { late: "", early: "" };
 
 /**
  * With `size`, each full collection compacts the heap and shrinks the young generation, which then
