@@ -24,6 +24,7 @@ test("other words, counts of members and ports must be those of the page", () =>
   for (const [printed, shown] of [
     ["colour: green", "colour: blue"],
     ["Members that answer: 2 of 3.", "Members that answer: 3 of 3."],
+    ["0 added, 900 deleted", "1 added, 0 deleted"],
     ["m1.example:2380", "m1.example:2379"],
     ["Warning: lost\nOK", "OK"],
     ["healthy\nbut slow", "...\nhealthy"],

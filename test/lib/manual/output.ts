@@ -8,8 +8,8 @@ const VARYING = new RegExp(
     /\bm\d\b/,
     // Ids, hashes and codes.
     /\b[\da-f]{6,16}\b/,
-    // Counts such as "3 of 3", and ports.
-    /(?<fixed>\b\d of \d\b|(?<=[a-z]):\d{4}\b)/,
+    // Counts such as "3 of 3" and "1 added", and ports.
+    /(?<fixed>\b\d of \d\b|\b\d{1,5} (?:added|changed|deleted)\b|(?<=[a-z]):\d{4}\b)/,
     // Other numbers, dates and times, with the unit of a size or a duration.
     /\b\d[\d.:,TZ-]{0,30}(?: ?(?:[kKMG]i?B|B|[mµ]?s)\b)?/,
   ]

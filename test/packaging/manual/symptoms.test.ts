@@ -90,7 +90,7 @@ const alerts = globSync("deploy/prometheus/*.rules.yaml", { cwd: ROOT }).flatMap
   matches(read(path), /- alert: (\w+)/g),
 );
 
-const apiErrors = errorNames.map((name) => fail(name).message);
+const apiErrors = new Set(errorNames.map((name) => fail(name).message));
 
 /** The page quotes a message in a heading, or in a paragraph that begins with "Related:". */
 const quoted = matches(read("docs/guides/symptoms.md"), /^(### .*|Related: .*(?:\n.+)*)/gm).flatMap(
@@ -98,7 +98,7 @@ const quoted = matches(read("docs/guides/symptoms.md"), /^(### .*|Related: .*(?:
 );
 
 function isWritten(message: string): boolean {
-  if (apiErrors.includes(message) || alerts.includes(message)) return true;
+  if (apiErrors.has(message) || alerts.includes(message)) return true;
   const parts = message.split("…");
   return sources.some((code) => parts.every((part) => code.includes(part)));
 }

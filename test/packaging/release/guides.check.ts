@@ -276,6 +276,7 @@ async function restore(steps: Record<"restore" | "start" | "check", GuideStep>):
   for (const member of MEMBERS) await follow(member, steps.restore);
   await followOnAll(steps.start);
   await eventually(() => follow("m1", steps.check));
+  assert.ok(Number(await revision()) >= 1e9, "the restore has bumped the revision");
 }
 
 async function finishRestore(colour: string): Promise<void> {
