@@ -2,7 +2,7 @@
  * Does in the Linux executables of a release what bin/quord does in a checkout, and hands the same
  * variables to src/common/command-line/launched.ts. JavaScript comes too late for this work: by
  * then Node has reset the ignored signals, obeyed its environment and started threads. Node also
- * cannot open a datagram socket of the Unix domain. See docs/design/below-node.md.
+ * cannot open a datagram socket of the Unix domain. See src/below-node.md.
  *
  * prelude.ts makes this code the first constructor of Node's binary, and defines IS_SERVER,
  * HEAP_FLAG and HIDDEN_VARIABLES. The code has no writable data, and links only to functions that
