@@ -19,6 +19,10 @@ type Position = Pick<Entry, "index" | "term">;
  * Damage can hide records that replaced earlier entries, so consecutive indexes prove nothing
  * across it. There, an entry continues the one before it only if both have the same term, and so
  * come from one leader (raft §5.3), or if that one was committed already.
+ * So if the term changes within the damage, the entries not yet marked as committed are dropped.
+ *
+ * Damage to entries that the database file already has is skipped. If that damage has destroyed the
+ * boundary of a record, the search resumes only after the segment's last damage or torn write.
  */
 export class Salvage {
   /** Consecutive, from the one after the file's on. Their data are views of the segments. */
