@@ -1,7 +1,7 @@
 /**
  * Generates the files that `bin` in package.json names. Each is the launcher bin/quord with another
  * first line, which lets it start on every system without an install script. That line has four
- * readers, and docs/design/package.md says why the usual lines do not do:
+ * readers, and tools/package.md says why the usual lines do not do:
  *
  * - Linux reads only the first 256 bytes, and macOS stops at a `#`. Both see `#!/bin/sh`.
  * - The shell takes the whole line for a comment.

@@ -109,6 +109,8 @@ test("a failed step of a procedure stops the rest of its block", async () => {
     ({ page, heading }) =>
       (PROCEDURES.test(page) || heading === "Replacing a CA") && !INDEPENDENT.has(heading),
   );
-  assert.ok(steps.some(({ heading }) => heading === "Restoring a backup"));
+  assert.ok(
+    steps.some(({ heading }) => heading === "Restoring a backup when all members are lost"),
+  );
   assert.deepEqual(await faultsOf(steps, ignoredFailures), []);
 });

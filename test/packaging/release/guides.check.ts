@@ -46,10 +46,28 @@ const COMPACTED = recovery("The history is compacted", [
   "import",
   "check",
 ]);
-const MAJORITY = recovery("A majority is left", ["startEmpty", "check"]);
-const ONE = recovery("One member is left", ["takeOver", "serves", "empty", "join", "check"]);
-const RESTORE = recovery("Restoring a backup", ["stop", "list", "restore", "start", "check"]);
-const SNAPSHOT = recovery("Restoring a snapshot", ["status", "stop", "restore", "start", "check"]);
+const MAJORITY = recovery("One member is lost, and a majority is left", ["startEmpty", "check"]);
+const ONE = recovery("One member is left, and the quorum is lost", [
+  "takeOver",
+  "serves",
+  "empty",
+  "join",
+  "check",
+]);
+const RESTORE = recovery("Restoring a backup when all members are lost", [
+  "stop",
+  "list",
+  "restore",
+  "start",
+  "check",
+]);
+const SNAPSHOT = recovery("Restoring a snapshot when there is no backup", [
+  "status",
+  "stop",
+  "restore",
+  "start",
+  "check",
+]);
 const AFTER = recovery("After a restore", ["backUp", "check"]);
 
 const variant = guideCommands("docs/guides/cluster-by-hand.md");

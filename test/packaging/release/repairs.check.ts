@@ -31,7 +31,13 @@ const FULL = recovery("The database is full", [
   "disarm",
   "check",
 ]);
-const ONE = recovery("One member is left", ["takeOver", "serves", "empty", "join", "check"]);
+const ONE = recovery("One member is left, and the quorum is lost", [
+  "takeOver",
+  "serves",
+  "empty",
+  "join",
+  "check",
+]);
 
 const damage = guideSteps("docs/guides/damage.md");
 const DAMAGED = damage("One member is damaged", ["log", "list", "check"]);
@@ -47,7 +53,7 @@ const DIVERGED = damage("Diverged history", [
   "findWinner",
   "checkAll",
 ]);
-const DISPUTE = damage("Ending a dispute", [
+const DISPUTE = damage("The members' data differs, and no majority agrees", [
   "doctor",
   "save",
   "compare",
@@ -55,8 +61,14 @@ const DISPUTE = damage("Ending a dispute", [
   "replace",
   "check",
 ]);
-const LAST = damage("The last copy", ["code", "copy", "accept", "unset", "check"]);
-const FILES = damage("Restoring a member's files", ["copy", "stop", "restore", "start", "check"]);
+const LAST = damage("The last copy is damaged", ["code", "copy", "accept", "unset", "check"]);
+const FILES = damage("Only a member's files are left", [
+  "copy",
+  "stop",
+  "restore",
+  "start",
+  "check",
+]);
 const VERIFY = damage("Verify a stopped member", ["verify", "start"]);
 
 const DATA = "/var/lib/quord/default";

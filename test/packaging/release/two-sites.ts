@@ -18,7 +18,13 @@ const guide = guideCommands("docs/guides/two-sites.md");
 const REPLICA = guide("Add a replica", ["certify", "list", "start", "check"]);
 const recovery = guideCommands("docs/guides/recovery.md");
 const TAKEOVER = {
-  ...recovery("One member is left", ["run", "serves", "empty", "join", "doctor"]),
+  ...recovery("One member is left, and the quorum is lost", [
+    "run",
+    "serves",
+    "empty",
+    "join",
+    "doctor",
+  ]),
   ...guide("Failover", ["check"]),
 };
 const BACK = guide("Failback", ["join", "unlist", "wait", "list"]);
