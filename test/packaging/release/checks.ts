@@ -1,5 +1,7 @@
 /** Runs checks of a release in namespaces. Each function ends the process if it fails. */
+import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { HOST, type Platform, platformName } from "../../../tools/release/platforms.ts";
 import { needPackages } from "../../../tools/release/system.ts";
@@ -36,15 +38,18 @@ export function buildRelease(dir: string, platforms: readonly Platform[] = [HOST
   ]);
 }
 
-/** Runs the files that `pattern` matches from this folder, with the release in `dir`. */
+/**
+ * Runs the files that `pattern` matches from this folder, with the release in `dir`. Each file gets
+ * its own network, because the kernel removes the links of stopped machines only later.
+ */
 export function runChecks(dir: string, pattern: string): void {
   process.env["QUORD_RELEASE"] = dir;
-  step("unshare", [
-    ...NAMESPACES,
-    "sh",
-    "-c",
-    'ip link set lo up && "$0" --test --test-concurrency=1 --test-timeout=600000 "$1"',
-    process.execPath,
-    join(import.meta.dirname, pattern),
-  ]);
+  const files = globSync(join(import.meta.dirname, pattern)).sort();
+  assert.notDeepEqual(files, [], `no check matches ${pattern}`);
+  const script = 'ip link set lo up && "$0" --test --test-timeout=600000 "$1"';
+  const statuses = files.map((file) => {
+    const args = [...NAMESPACES, "sh", "-c", script, process.execPath, file];
+    return spawnSync("unshare", args, { cwd: ROOT, stdio: "inherit" }).status;
+  });
+  if (statuses.some((status) => status !== 0)) process.exit(1);
 }
