@@ -56,7 +56,7 @@ async function resetPassword(t: TestContext, scheme: "http" | "https"): Promise<
 
   const port = String(await freePort());
   const here = (step: string): string =>
-    step.replaceAll("23790", port).replaceAll("reset", `${dir}/reset`);
+    step.replaceAll("23799", port).replaceAll("reset", `${dir}/reset`);
   await first!.stop();
   assertShown(await sh(`${STEPS.certify.command} 2>&1`), STEPS.certify.output);
   const [, , ...flags] = here(STEPS.start.command).split(/[\s\\]+/);
