@@ -73,7 +73,7 @@ function showAlarms(ctl: Ctl, answer: api.AlarmResponse): void {
 export const alarm = define({
   use: "alarm <subcommand>",
   long: `
-NOSPACE: a database has reached its quota, and the cluster refuses puts and new leases.
+NOSPACE: a database has reached its quota. Puts and new leases are refused.
 CORRUPT: members hold different data, and the cluster refuses to change keys.`,
   commands: [disarm, list],
 });
