@@ -17,23 +17,27 @@ export type Pages = ReadonlyMap<string, string>;
 export function readPages(): Pages {
   const paths = globSync(PATTERNS, { cwd: REPOSITORY }).map((path) => path.replaceAll("\\", "/"));
   const read = (path: string): string => readFileSync(join(REPOSITORY, path), "utf8");
-  return new Map(paths.sort().map((path) => [path, withoutComments(checked(path, read(path)))]));
+  return new Map(paths.sort().map((path) => [path, checked(path, read(path))]));
 }
 
 /** GitHub shows these as text, but VitePress would run them as code, or read other files. */
 const VITEPRESS_SYNTAX: Readonly<Record<string, RegExp>> = {
   "front matter": /^\uFEFF?---/,
-  "an include": /<!--\s*@include|^[ >]*<<</m,
+  "an include": /<!--\s*@include|^[ \t>*+.)\d-]*<<</m,
   "a table of contents": /\[\[toc\]\]/i,
-  "a container": /^[ >]*:::/m,
-  "a template in the first line of a code block": /(?:```|~~~).{0,200}(?:-vue|\{\{)/,
-  "a template in the title of an alert": /\[!\w{1,20}\].{0,200}\{\{/,
+  "a container": /^[ \t>*+.)\d-]*:::/m,
+  "a template in the first line of a code block": /^(?=.*(?:```|~~~)).*(?:-vue|\{\{)/m,
+  "a template in the title of an alert": /^(?=.*\[!\w).*\{\{/m,
 };
 
-/** Returns `markdown`. Throws if the page has syntax that only VitePress knows. */
+/** Returns `markdown` without its comments. Throws if it has syntax that only VitePress knows. */
 export function checked(path: string, markdown: string): string {
-  const found = Object.entries(VITEPRESS_SYNTAX).find(([, syntax]) => syntax.test(markdown));
-  if (found === undefined) return markdown;
+  // Removing a comment can join the lines around it into such syntax.
+  const text = withoutComments(markdown);
+  const found = Object.entries(VITEPRESS_SYNTAX).find(
+    ([, syntax]) => syntax.test(markdown) || syntax.test(text),
+  );
+  if (found === undefined) return text;
   throw new Error(`${path} has ${found[0]}: the manual may use only GitHub's Markdown`);
 }
 

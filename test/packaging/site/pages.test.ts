@@ -12,6 +12,11 @@ test("a page is refused if the site's generator would run a part of it", () => {
     "::: tip {{ 6 * 7 }}\n:::\n",
     "```text-vue\n{{ 6 * 7 }}\n```\n",
     "> [!NOTE] {{ 6 * 7 }}",
+    "<!--\n<!-- x -->\n@include: ../secret-->",
+    "- <<< ../secret",
+    "1.\t::: tip {{ 6 * 7 }}",
+    `> [!NOTE] ${"a".repeat(300)} {{ 6 * 7 }}`,
+    `~~~text ${"a".repeat(300)} {{ 6 * 7 }}`,
   ])
     assert.throws(() => checked("page.md", markdown), /^Error: page.md has /, markdown);
 });
