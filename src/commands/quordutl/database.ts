@@ -71,7 +71,8 @@ function countingIo(): { readonly io: FileIo; readonly bytesRead: () => number }
     total += count;
     return count;
   };
-  return { io: { ...nodeFileIo, readSync }, bytesRead: () => total };
+  // Without room in the system's cache, no byte is read twice, so the count shows the progress.
+  return { io: { ...nodeFileIo, readSync, cacheRoomBytes: () => 0 }, bytesRead: () => total };
 }
 
 /** Opens a database for writing, and closes it after `use`. Throws `Exit`. */

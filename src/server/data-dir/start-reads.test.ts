@@ -27,6 +27,30 @@ class Disk extends MemoryFiles {
   }
 }
 
+/** Counts the reads that a system's cache with room for the whole file cannot answer. */
+class CachedDisk extends MemoryFiles {
+  operations = 0;
+  badPage: number | undefined;
+  readonly #cached = new Set<number>();
+  readonly cacheRoomBytes: () => number;
+
+  constructor(bytes: Uint8Array, roomBytes: number) {
+    super();
+    this.addFile("/db", bytes);
+    this.cacheRoomBytes = () => roomBytes;
+  }
+
+  override readSync(fd: number, bytes: Uint8Array, start: number): number {
+    const known = this.#cached.size;
+    for (let page = start / PAGE_BYTES; page * PAGE_BYTES < start + bytes.length; page++) {
+      if (page === this.badPage) throw Object.assign(new Error("bad sector"), { code: "EIO" });
+      this.#cached.add(page);
+    }
+    if (this.#cached.size > known) this.operations++;
+    return super.readSync(fd, bytes, start);
+  }
+}
+
 function diskWith(bytes: Uint8Array): Disk {
   const disk = new Disk();
   disk.addFile("/db", bytes);
@@ -126,6 +150,27 @@ test("a check and a search for free pages read the file once, from front to back
     assertReadOnce(disk);
     assert.deepEqual(check.problems, []);
   }
+});
+
+test("if the system can cache the file, the branches cost fewer reads", async () => {
+  const operationsWith = async (roomBytes: number): Promise<number> => {
+    const disk = new CachedDisk(image, roomBytes);
+    const { file, db } = await open(disk);
+    await runSlices(file, db.recoverFreePages());
+    return disk.operations;
+  };
+  const [roomy, tight] = [await operationsWith(image.length), await operationsWith(0)];
+  assert.ok(roomy <= tight - 15, `${roomy} reads with room, and ${tight} without`);
+});
+
+test("a bad sector in a free page fails no start, and one in a used page does", async () => {
+  const disk = new CachedDisk(Buffer.concat([image, new Uint8Array(256 * 1024)]), Infinity);
+  const { file, db } = await open(disk);
+  disk.badPage = db.sizeInPages;
+  await runSlices(file, db.recoverFreePages());
+  const again = await open(disk);
+  disk.badPage--;
+  await assert.rejects(runSlices(again.file, again.db.recoverFreePages()), /input\/output error/);
 });
 
 const SNAPSHOT_FLAGS = ["--snapshot-count=10", "--snapshot-catchup-entries=1"];

@@ -43,6 +43,8 @@ export interface PageSource {
    * they cannot be had at once. They are not checked: the caller needs a checksum of its own.
    */
   readExactly?(offset: number, length: number): Uint8Array | undefined;
+  /** A hint before `read`: the pages around this one will be read later, in a pass over the file. */
+  expectAround?(id: number): void;
   /** The page has left the tree, so a cache should not keep it. */
   evict?(id: number): void;
 }

@@ -40,6 +40,8 @@ export interface FileIo {
   readdir(path: string): Promise<string[]>;
   /** The inode number of a path or a descriptor. Without it, a deleted file goes unnoticed. */
   inode?(file: string | number): Promise<bigint | undefined>;
+  /** About how many more bytes the system could keep in its cache of files. Without it, 0. */
+  cacheRoomBytes?(): number;
 }
 
 /**
@@ -79,6 +81,7 @@ export const nodeFileIo: FileIo = {
       if (typeof file === "string") fs.stat(file, { bigint: true }, done);
       else fs.fstat(file, { bigint: true }, done);
     }).then((stats) => stats.ino),
+  cacheRoomBytes: () => process.availableMemory(),
 };
 
 /** Opens every file for reading only, whatever flags the caller gives. */

@@ -46,11 +46,26 @@ export class ReadAhead {
     const step = offset - this.#lastOffset;
     if (step !== 0) this.#isSequential = step > 0 && step <= this.#lastLength + this.#nearBytes;
     if (!this.has(offset, length)) {
-      this.#fill(offset, Math.max(length, Math.min(this.#guess(), fileBytes - offset)));
+      const ahead = Math.min(this.#guess(), fileBytes - offset);
+      if (ahead <= length || !this.tryToFill(offset, ahead)) this.#fill(offset, length);
     }
     this.#lastOffset = offset;
     this.#lastLength = length;
     return viewBytes(this.#memory, offset - this.#start, length);
+  }
+
+  /**
+   * Reads bytes that nobody has asked for yet, and returns whether that has worked. A failure is no
+   * error, because a bad sector may lie in a free page.
+   */
+  tryToFill(offset: number, length: number): boolean {
+    try {
+      this.#fill(offset, length);
+      return true;
+    } catch {
+      this.#aheadBytes = 0;
+      return false;
+    }
   }
 
   /** Whether `read` would return these bytes from memory. */

@@ -130,6 +130,10 @@ export class WatchedIo implements FileIo {
     return this.#io.inode && this.#watch("stat", file, async () => this.#io.inode?.(file));
   }
 
+  cacheRoomBytes(): number {
+    return this.#io.cacheRoomBytes?.() ?? 0;
+  }
+
   async rename(from: string, to: string): Promise<void> {
     const file = this.#written.get(from);
     this.#written.delete(from);

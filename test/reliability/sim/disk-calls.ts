@@ -37,7 +37,7 @@ export interface Fault {
  */
 export type FaultKind = "EIO" | "ENOSPC" | "full" | "short" | "killed" | "cut";
 
-type Name = Exclude<keyof FileIo, "readSync" | "writeSync"> | "create";
+type Name = Exclude<keyof FileIo, "readSync" | "writeSync" | "cacheRoomBytes"> | "create";
 
 const NEEDS_SPACE = new Set<string>(["write", "truncate", "create", "rename", "mkdir"]);
 

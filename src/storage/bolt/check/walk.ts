@@ -125,7 +125,10 @@ export class Walk {
 
   /** Reads the whole page, so that its checksums become known. Leaves stay out of the cache. */
   #read(visit: Visit): Uint8Array {
-    if (!this.#queue.expectsLeaf(visit, visit.depth)) return this.#pager.read(visit.page);
+    if (!this.#queue.expectsLeaf(visit, visit.depth)) {
+      this.#pager.source.expectAround?.(visit.page);
+      return this.#pager.read(visit.page);
+    }
     const page = this.#pager.readBriefly(visit.page);
     return isLeafPage(page) ? page : this.#pager.read(visit.page);
   }
