@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { slug } from "github-slugger";
 import type { MarkdownEnv, MarkdownOptions, MarkdownRenderer } from "vitepress";
 import { diagramHtml } from "./diagrams.ts";
-import { filesAddress, type Pages, resolveLink } from "./pages.ts";
+import { checkPicture, filesAddress, type Pages, resolveLink } from "./pages.ts";
 
 export type Token = ReturnType<MarkdownRenderer["parse"]>[number];
 
@@ -21,6 +21,9 @@ export function markdownOptions(pages: Pages): MarkdownOptions {
       md.core.ruler.push("links", ({ tokens, env }) => {
         const from = (env as Partial<MarkdownEnv>).relativePath ?? "";
         for (const { children } of tokens) redirectLinks(children ?? [], from, pages);
+        for (const token of tokens.flatMap(({ children }) => children ?? [])) {
+          if (token.type === "image") checkPicture(from, token.attrGet("src")!);
+        }
       });
       hideBracesFromVue(md);
       keepFlagsWhole(md);

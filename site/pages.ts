@@ -22,12 +22,16 @@ export function readPages(): Pages {
 
 /** GitHub shows these as text, but VitePress would run them as code, or read other files. */
 const VITEPRESS_SYNTAX: Readonly<Record<string, RegExp>> = {
-  "front matter": /^\uFEFF?---/,
+  "front matter": /^\uFEFF?---|^__VP_PARAMS_START/,
   "an include": /<!--\s*@include|^[ \t>*+.)\d-]*<<</m,
   "a table of contents": /\[\[toc\]\]/i,
   "a container": /^[ \t>*+.)\d-]*:::/m,
-  "a template in the first line of a code block": /^(?=.*(?:```|~~~)).*(?:-vue|\{\{)/m,
-  "a template in the title of an alert": /^(?=.*\[!\w).*\{\{/m,
+  // VitePress puts these two into Vue's template unescaped, so no part of them is safe.
+  "more than a language in the first line of a code block":
+    /^[ \t>*+.)\d-]*(?:```+(?!`)|~~~+(?!~))(?![\w+#]*[ \t]*$)/m,
+  "a title of an alert": /\[![a-z]+\](?![ \t]*$)/im,
+  // These end a line for the patterns above, but not for Markdown.
+  "a Unicode separator of lines or paragraphs": /[\u2028\u2029]/,
 };
 
 /** Returns `markdown` without its comments. Throws if it has syntax that only VitePress knows. */
@@ -39,6 +43,14 @@ export function checked(path: string, markdown: string): string {
   );
   if (found === undefined) return text;
   throw new Error(`${path} has ${found[0]}: the manual may use only GitHub's Markdown`);
+}
+
+/** Throws unless `source` is a URL or a picture in docs/. Vite would run a script in its place. */
+export function checkPicture(from: string, source: string): void {
+  if (source.startsWith("https:")) return;
+  const isPlain = /^[\w.][\w./-]*\.(?:png|svg|jpg)$/.test(source);
+  if (isPlain && posix.join(posix.dirname(from), source).startsWith("docs/")) return;
+  throw new Error(`${from} has the picture ${source}: use a PNG, SVG or JPG file in docs/`);
 }
 
 /** The site shows all HTML as text, so the comments that mark generated parts must go first. */
