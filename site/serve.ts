@@ -19,6 +19,7 @@ export async function serveSite(dir: string, base: string, port: number): Promis
   const server = createServer(async ({ url = "" }, response) => {
     // The parser removes each `..`, and the path is not decoded, so it stays within `dir`.
     const path = URL.parse(url, "http://localhost")?.pathname.replace(/\/$/, "/index.html") ?? "";
+    if (`${path}/` === base) return void response.writeHead(302, { location: base }).end();
     const file = path.startsWith(base) ? path.slice(base.length) : "";
     const found = await readFile(join(dir, file)).catch(() => undefined);
     const type = TYPES[found ? extname(file) : ".html"] ?? "application/octet-stream";

@@ -66,7 +66,8 @@ export class Search {
   }
 
   find(wholeQuery: string, count: number): Hit[] {
-    const query = wholeQuery.slice(0, QUERY_CHARS_MAX);
+    // One character can become 18 in its normal form, so the limit applies to that form.
+    const query = wholeQuery.normalize("NFKC").slice(0, QUERY_CHARS_MAX);
     const ids = new Set([...this.#byMessage(query), ...this.#byWords(query)]);
     return [...ids].slice(0, count).map((id) => {
       const section = this.#sections[id]!;

@@ -32,8 +32,8 @@ const WORD = /\p{Script=Han}+|(?:(?!\p{Script=Han})[\p{L}\p{N}])+/gu;
 
 /** Chinese has no spaces, so each pair of neighbouring characters counts as a word. */
 export function wordsOf(text: string): string[] {
-  // Node.js must not count as a node of a cluster.
-  const lower = text.toLowerCase().replaceAll("node.js", "nodejs");
+  // An input method can type wide Latin letters. Node.js must not count as a node of a cluster.
+  const lower = text.normalize("NFKC").toLowerCase().replaceAll("node.js", "nodejs");
   return (lower.match(WORD) ?? []).flatMap((word) => {
     if (word.length < 3 || !/^\p{Script=Han}/u.test(word)) return [word];
     return Array.from({ length: word.length - 1 }, (_, at) => word.slice(at, at + 2));

@@ -55,11 +55,17 @@ async function move(step: number): Promise<void> {
   dialog.value!.querySelector("[aria-selected=true]")?.scrollIntoView({ block: "nearest" });
 }
 
-function follow(event: KeyboardEvent): void {
-  const hit = hits.value[selected.value];
-  // With an input method for Chinese, Enter only confirms the characters.
-  if (hit === undefined || event.isComposing) return;
+function onKey(event: KeyboardEvent): void {
+  // With an input method for Chinese, these keys choose and confirm the characters.
+  if (event.isComposing || !["ArrowDown", "ArrowUp", "Enter"].includes(event.key)) return;
   event.preventDefault();
+  if (event.key === "Enter") follow();
+  else void move(event.key === "ArrowDown" ? 1 : -1);
+}
+
+function follow(): void {
+  const hit = hits.value[selected.value];
+  if (hit === undefined) return;
   dialog.value!.close();
   void router.go(withBase(`/${hit.section.address}`));
 }
@@ -89,9 +95,7 @@ onUnmounted(() => removeEventListener("keydown", openByKey));
           autocapitalize="off"
           spellcheck="false"
           enterkeyhint="go"
-          @keydown.down.prevent="move(1)"
-          @keydown.up.prevent="move(-1)"
-          @keydown.enter="follow"
+          @keydown="onKey"
         />
         <button type="button" @click="dialog.close()">Close</button>
       </div>
@@ -104,7 +108,7 @@ onUnmounted(() => removeEventListener("keydown", openByKey));
           role="option"
           :aria-selected="at === selected"
           :href="withBase(`/${section.address}`)"
-          @click="dialog.close()"
+          @click.exact="dialog.close()"
         >
           <small>{{ section.trail.join(" › ") }}</small>
           <strong>{{ section.heading }}</strong>

@@ -1,6 +1,6 @@
 /**
  * Builds the manual's site below a base path, and reads it in Chromium at the width of a laptop and
- * of a phone: each page, the search, the copy button and the dark theme.
+ * of a phone: each page, the search, the copy button, the dark theme and the habits of readers.
  *
  *   npm run suite -- site [--quick] [--no-build] [--screenshots DIR]
  *
@@ -19,6 +19,7 @@ import { everyNth } from "../../lib/cluster/sample.ts";
 import { needProgram, QUIET_CHROMIUM } from "../../lib/system-programs.ts";
 import { checkCopying, checkDarkTheme, checkNavigation } from "./controls.ts";
 import { checkFiles } from "./files.ts";
+import { HABITS } from "./habits.ts";
 import { checkPage } from "./pages.ts";
 import { Reader } from "./reader.ts";
 import { checkSearch } from "./search.ts";
@@ -67,6 +68,9 @@ await runCommand("site", async () => {
     }
     await reader.check("navigation", () => checkNavigation(reader, pages));
     await reader.check("copying", () => checkCopying(reader, pages));
+    for (const [name, check] of Object.entries(HABITS)) {
+      await reader.check(name, () => check(reader));
+    }
     await reader.check("dark theme", () => checkDarkTheme(reader));
     const step = values.quick || at > 0 ? 12 : 1;
     await reader.check("search", () => checkSearch(reader, pages, (all) => everyNth(all, step)));
