@@ -38,7 +38,10 @@ function withFault(files: FileIo, fault: Fault, nth: number): FileIo & { calls: 
   return counting as unknown as FileIo & { calls: number };
 }
 
-const CALLS: Record<Exclude<keyof FileIo, "readSync" | "writeSync" | "inode">, true> = {
+const CALLS: Record<
+  Exclude<keyof FileIo, "readSync" | "writeSync" | "inode" | "cacheRoomBytes">,
+  true
+> = {
   open: true,
   close: true,
   read: true,
