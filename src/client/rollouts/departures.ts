@@ -30,7 +30,7 @@ export class Departures {
     for (const { lease } of rows) this.#behind.delete(lease);
     const left = [...this.#behind.values()].filter((machine) => !this.#failed.has(machine));
     for (const { lease, machine, state } of rows) {
-      if (state === "behind") this.#behind.set(lease, machine);
+      if (state === "behind" || state === "staged") this.#behind.set(lease, machine);
     }
     return {
       failed: [...this.#failed].flatMap(([machine, own]) => (byMachine.has(machine) ? [] : own)),

@@ -8,11 +8,10 @@ import {
   StatusError,
 } from "../core/index.ts";
 import type { Read } from "../history/index.ts";
-import { RangeFollower, rangeOfSelection } from "../recipes/index.ts";
 import { Departures } from "./departures.ts";
 import { Renewals } from "./renewals.ts";
-import { REPORTS } from "./report.ts";
 import { type MachineRow, readRows, type Rows } from "./rows.ts";
+import { followStreams } from "./streams.ts";
 
 /** The least pause between two readings. After a slow one, the pause is as long as it was. */
 const PAUSE_MS = 100;
@@ -20,12 +19,15 @@ const PAUSE_MS = 100;
 export interface RolloutOptions {
   /** A key, or a folder. */
   readonly name: string;
+  /** Leaves out the keys in the folder of that name. */
+  readonly isExact?: boolean | undefined;
   /** How many machines must report. */
   readonly min: number;
   /** How long to wait for the machines to become current. */
   readonly waitMs: number;
   /** The limit of each call, and the least time for which current machines may stay silent. */
   readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface Rollout {
@@ -48,7 +50,8 @@ export interface Rollout {
 export async function followRollout(client: Client, options: RolloutOptions): Promise<Rollout> {
   const { waitMs, timeoutMs } = options;
   const ended = new AbortController();
-  const limits = (): CallContext => ({ deadline: Deadline.in(timeoutMs), signal: ended.signal });
+  const signal = options.signal ? AbortSignal.any([options.signal, ended.signal]) : ended.signal;
+  const limits = (): CallContext => ({ deadline: Deadline.in(timeoutMs), signal });
   const reader = new Reader(client, options, limits);
   const [waitEnd, silenceEnd] = [Deadline.in(waitMs), Deadline.in(Math.max(waitMs, timeoutMs))];
   try {
@@ -60,7 +63,7 @@ export async function followRollout(client: Client, options: RolloutOptions): Pr
       } catch (error) {
         const mayPass =
           error instanceof StatusError && (isTransient(error) || error.is("compacted"));
-        if (!mayPass || silenceEnd.expired) throw error;
+        if (!mayPass || silenceEnd.expired || signal.aborted) throw error;
       }
       await sleep(Math.max(PAUSE_MS, performance.now() - begun));
     }
@@ -110,25 +113,20 @@ class Reader {
   constructor(client: Client, options: RolloutOptions, limits: () => CallContext) {
     [this.#options, this.#limits] = [options, limits];
     this.#read = (request) => client.call(kv.range, request, limits());
-    // Only the life of the stream matters, so it watches a key that nobody writes.
-    void new RangeFollower(client, rangeOfSelection({ ...REPORTS, isExact: true }), {
-      signal: limits().signal!,
-      limits,
-      list: async () => {
+    followStreams(client, limits, {
+      onOpen: () => {
         [this.#evidence, this.#failure] = [{ renewals: new Renewals(client) }, undefined];
-        return 0;
       },
-      apply: async () => {},
-      onStale: () => (this.#evidence = undefined),
+      onEnd: () => (this.#evidence = undefined),
       onError: (error) => (this.#failure = error),
-    }).run();
+    });
   }
 
   /** `isReported` says that the reports are as they should be, so that only renewals may be missing. */
   async read(): Promise<{ readonly rollout: Rollout; readonly isReported: boolean }> {
     const evidence = this.#evidence;
     const { name, min } = this.#options;
-    const reading = await readRows(this.#read, name);
+    const reading = await readRows(this.#read, name, this.#options);
     if (this.#failure !== undefined) throw this.#failure;
     if (evidence !== undefined) begin(evidence, reading, min);
     const { rows, reportedAt, warnings } = reading;

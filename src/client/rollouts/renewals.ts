@@ -7,6 +7,8 @@ export interface Observed {
   readonly term: number;
   /** Whether the remaining time has ever risen. */
   readonly hasRisen: boolean;
+  /** The time since the last renewal, rounded up. A new leader sets it back to 0. */
+  readonly idleSeconds: number;
   /** Whether less than half of the lease's time is left. Holders renew after a third at most. */
   readonly isOverdue: boolean;
 }
@@ -23,7 +25,8 @@ export function observe(
   // Only a leader that has just taken over has the whole granted time, or more.
   const isRenewed = before?.term === term && before.seconds < seconds && seconds < granted;
   const hasRisen = before?.hasRisen === true || isRenewed;
-  return { seconds, term, hasRisen, isOverdue: seconds < Math.floor(granted / 2) || seconds < 0 };
+  const isOverdue = seconds < Math.floor(granted / 2) || seconds < 0;
+  return { seconds, term, hasRisen, isOverdue, idleSeconds: granted - seconds };
 }
 
 /**

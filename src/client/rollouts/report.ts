@@ -2,6 +2,7 @@
 import { bytesToText, quoteText, textToBytes } from "../../common/base/index.ts";
 import type { api } from "../../wire/proto/index.ts";
 import { overlap, type Selection } from "../recipes/index.ts";
+import type { Assignment } from "./stage.ts";
 
 export const REPORTS: Selection = { prefix: "rollout-reports/" };
 const VERSION = 1;
@@ -26,6 +27,16 @@ export interface FileReport {
   readonly keys: readonly (Selection & Partial<KeysState>)[];
   /** Why the newest state is not in force. It must have no value, and no output of a command. */
   readonly failure?: string | undefined;
+  /** True if the file takes stages, and false if it should, but the machine may not read them. */
+  readonly takesStages?: boolean | undefined;
+  /**
+   * The assignment whose result this is: it has failed if there is a `failure`, and is otherwise in
+   * effect. It is left out while the machine is still at work. With a staged file, `keys` has no
+   * numbers, so that a reader that knows no stages does not list the machine as current.
+   */
+  readonly assignment?: Assignment | undefined;
+  /** When the rest last changed, in milliseconds since 1970 by the machine's clock. */
+  readonly since?: number | undefined;
 }
 
 export function stateOf(
@@ -57,7 +68,7 @@ export function machineOf(key: Uint8Array): string {
 }
 
 export function encodeReport(files: readonly FileReport[]): Uint8Array {
-  const Files = files.map(({ name, keys, failure }) => ({
+  const Files = files.map(({ name, keys, failure, takesStages, assignment, since }) => ({
     Name: name,
     Keys: keys.map(({ prefix, isExact, revision, count }) => ({
       [isExact ? "Key" : "Prefix"]: prefix,
@@ -65,6 +76,10 @@ export function encodeReport(files: readonly FileReport[]): Uint8Array {
       Count: count,
     })),
     Failure: failure,
+    Stages: takesStages,
+    Staged: assignment?.kind === "staged" ? assignment.stage : undefined,
+    Returned: assignment?.kind === "returned" ? assignment.stage : undefined,
+    Since: since && new Date(since).toISOString(),
   }));
   return textToBytes(JSON.stringify({ Version: VERSION, Files }));
 }
@@ -77,17 +92,30 @@ export function decodeReport(value: Uint8Array): FileReport[] | undefined {
   try {
     const { Version, Files } = JSON.parse(bytesToText(value));
     const unknown = Version === VERSION ? undefined : `the report is not of version ${VERSION}`;
-    return Files.map(({ Name, Keys, Failure }: Fields) => ({
-      name: text(Name),
-      keys: (Keys as Fields[]).map(decodeKeys),
-      failure: unknown ?? (Failure ? text(Failure) : undefined),
-    }));
+    return Files.map(({ Name, Keys, Failure, ...more }: Fields) =>
+      Object.assign(decodeOptional(more), {
+        name: text(Name),
+        keys: (Keys as Fields[]).map(decodeKeys),
+        failure: unknown ?? (Failure ? text(Failure) : undefined),
+      }),
+    );
   } catch {
     return undefined;
   }
 }
 
 type Fields = Readonly<Record<string, unknown>>;
+
+/** Programs may have used these names before quord did, so a value of another type is ignored. */
+function decodeOptional({ Stages, Staged, Returned, Since }: Fields): Partial<FileReport> {
+  const since = typeof Since === "string" ? Date.parse(Since) : Number.NaN;
+  return {
+    ...(typeof Stages === "boolean" && { takesStages: Stages }),
+    ...(typeof Returned === "string" && { assignment: { stage: Returned, kind: "returned" } }),
+    ...(typeof Staged === "string" && { assignment: { stage: Staged, kind: "staged" } }),
+    ...(since > 0 && { since }),
+  };
+}
 
 function decodeKeys({ Key, Prefix, Revision, Count }: Fields): FileReport["keys"][number] {
   const selection = Key ? { prefix: text(Key), isExact: true } : { prefix: text(Prefix) };

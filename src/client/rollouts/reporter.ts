@@ -9,6 +9,8 @@ import { decodeReport, encodeReport, type FileReport, keyOf } from "./report.ts"
  * has usually begun by then. It sees the write, and so need not wait for a renewal.
  */
 const GATHER_MS = 500;
+/** `deploy` waits for the result of a staged file, which few machines have at a time. */
+const STAGED_GATHER_MS = 50;
 /** `renewals.ts` must see the whole seconds of the lease fall, and then rise. */
 const RENEWAL_SECONDS = 2;
 /** The pause between writes doubles while changes go on. It exceeds that between two reloads. */
@@ -29,6 +31,7 @@ export interface ReporterOptions {
 interface Entry {
   readonly file: FileReport;
   readonly sameHistory: AbortSignal | undefined;
+  readonly since: number;
 }
 
 /**
@@ -77,9 +80,12 @@ export class Reporter extends LeaseKeeper {
    */
   set(file: FileReport, sameHistory?: AbortSignal): void {
     const old = this.#entries.get(file.name);
-    if (old?.sameHistory === sameHistory && isDeepStrictEqual(old?.file, file)) return;
-    this.#entries.set(file.name, { file, sameHistory });
-    this.#changed();
+    const isSame = old !== undefined && isDeepStrictEqual(old.file, file);
+    if (isSame && old.sameHistory === sameHistory) return;
+    this.#entries.set(file.name, { file, sameHistory, since: isSame ? old.since : Date.now() });
+    if (isSame || file.assignment?.kind !== "staged") return this.#changed();
+    this.#dueAt = Deadline.in(STAGED_GATHER_MS);
+    this.wake();
   }
 
   delete(name: string): void {
@@ -141,10 +147,12 @@ export class Reporter extends LeaseKeeper {
   /** States from an ended stream stay only if the stored report has them, so a restore has kept them. */
   #wanted(stored: Uint8Array): Uint8Array {
     const known = new Map(decodeReport(stored)?.map((file) => [file.name, file]));
-    const files = Array.from(this.#entries.values(), ({ file, sameHistory }) => {
+    const files = Array.from(this.#entries.values(), ({ file, sameHistory, since }) => {
       const before = known.get(file.name);
-      if (!sameHistory?.aborted || (before && haveSameKeys(before, file))) return file;
-      return { ...file, keys: file.keys.map(({ prefix, isExact }) => ({ prefix, isExact })) };
+      if (!sameHistory?.aborted || (before && haveSameKeys(before, file)))
+        return { ...file, since };
+      const keys = file.keys.map(({ prefix, isExact }) => ({ prefix, isExact }));
+      return { ...file, keys, since };
     });
     return encodeReport(files);
   }

@@ -7,13 +7,14 @@ import { list } from "../transfer/index.ts";
 import { decodeReport, type FileReport, type KeysState, machineOf, REPORTS } from "./report.ts";
 
 /** One file or program of one machine. Its texts come from that machine, and may be anything. */
-export interface MachineRow {
+export interface MachineRow extends Pick<FileReport, "takesStages" | "assignment" | "since"> {
   readonly machine: string;
   /** The lease of the report, in hexadecimal. It tells machines of one name apart. */
   readonly lease: string;
   readonly name: string;
-  readonly state: "current" | "behind" | "failed";
-  /** Empty if the state is `current`. */
+  /** `staged` says that a staged file is in effect, and not the key. */
+  readonly state: "current" | "staged" | "behind" | "failed";
+  /** Empty if the state is `current` or `staged`. */
   readonly reason: string;
 }
 
@@ -31,11 +32,16 @@ export interface Rows {
 }
 
 /**
- * Lists the files that follow the key `name`, or keys in the folder of that name, and compares what
- * their machines report with the present keys. Rejects as `read` does.
+ * Lists the files that follow the key `name` or, unless `isExact`, keys in the folder of that name.
+ * Compares what their machines report with the present keys. Rejects as `read` does.
  */
-export async function readRows(read: Read, name: string): Promise<Rows> {
-  const asked: Selection[] = [{ prefix: name, isExact: true }, { prefix: folderPrefix(name) }];
+export async function readRows(
+  read: Read,
+  name: string,
+  { isExact }: Pick<Selection, "isExact"> = {},
+): Promise<Rows> {
+  const asked: Selection[] = [{ prefix: name, isExact: true }];
+  if (!isExact) asked.push({ prefix: folderPrefix(name) });
   const isAsked = (keys: Selection): boolean => asked.some((one) => overlap(one, keys));
   const { pairs, revision } = await list(read, rangeOfSelection(REPORTS));
   const found: { readonly pair: api.KeyValue; readonly file: FileReport }[] = [];
@@ -50,12 +56,7 @@ export async function readRows(read: Read, name: string): Promise<Rows> {
   }
   const selections = found.flatMap(({ file }) => file.keys);
   const present = await readStates(read, selections);
-  const rows = found.map(({ pair, file }) => ({
-    machine: machineOf(pair.key),
-    lease: leaseOf(pair),
-    name: file.name,
-    ...verdictOf(file, present),
-  }));
+  const rows = found.map(({ pair, file }) => rowOf(pair, file, present));
   const reportedAt = new Map(found.map(({ pair }) => [leaseOf(pair), pair.modRevision]));
   const lastCreatedAt = found.reduce((most, { pair }) => Math.max(most, pair.createRevision), 0);
   return { rows, revision, reportedAt, lastCreatedAt, warnings };
@@ -85,8 +86,15 @@ async function readStates(read: Read, selections: readonly Selection[]): Promise
   return new Map(all);
 }
 
+function rowOf(pair: api.KeyValue, file: FileReport, present: States): MachineRow {
+  const { name, keys: _keys, failure: _failure, ...optional } = file;
+  const [machine, lease] = [machineOf(pair.key), leaseOf(pair)];
+  return { machine, lease, name, ...verdictOf(file, present), ...optional };
+}
+
 function verdictOf(file: FileReport, present: States): Pick<MachineRow, "state" | "reason"> {
   if (file.failure !== undefined) return { state: "failed", reason: file.failure };
+  if (file.assignment?.kind === "staged") return { state: "staged", reason: "" };
   for (const keys of file.keys) {
     const { revision, count } = present.get(idOf(keys))!;
     if (keys.revision === revision && keys.count === count) continue;

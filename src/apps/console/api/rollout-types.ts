@@ -1,4 +1,4 @@
-export type RolloutState = "current" | "behind" | "failed";
+export type RolloutState = "current" | "staged" | "behind" | "failed";
 
 /** One file or program of one machine. */
 export interface RolloutRow {

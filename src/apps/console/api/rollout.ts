@@ -17,9 +17,15 @@ export async function getRollout({ client, query, context }: ApiRequest): Promis
   const rowsOf = (wanted: RolloutState) =>
     found?.rows.filter(({ state }) => state === wanted) ?? [];
   const [failed, behind, current] = [rowsOf("failed"), rowsOf("behind"), rowsOf("current")];
+  const staged = rowsOf("staged");
   return {
-    counts: { failed: failed.length, behind: behind.length, current: current.length },
-    rows: [...failed, ...behind, ...current].slice(0, ROWS_MAX),
+    counts: {
+      failed: failed.length,
+      behind: behind.length,
+      staged: staged.length,
+      current: current.length,
+    },
+    rows: [...failed, ...behind, ...staged, ...current].slice(0, ROWS_MAX),
     isForbidden: found === undefined,
   };
 }
