@@ -60,6 +60,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     directory: { kind: "edge", imports: "base timers files proto sockets policy core recipes" },
     rollouts: { kind: "edge", imports: "base timers proto core recipes history transfer" },
+    deploys: { kind: "edge", imports: "base timers proto core recipes history rollouts" },
     permissions: { kind: "pure", imports: "base proto" },
     doctor: { kind: "edge", imports: "base timers proto x509 policy core" },
     policies: { kind: "edge", imports: "base timers proto policy core history doctor" },
