@@ -97,12 +97,15 @@ export class Deployment {
     return this.#finish(plan, revision, machines);
   }
 
-  /** Takes the open stage over, even from a running command, and undoes it. */
-  async abort(waitMs?: number): Promise<Outcome> {
+  /**
+   * Takes the open stage over, even from a running command, and undoes it. With `id`, a stage with
+   * another id counts as none, so that only the stage that a person has seen is undone.
+   */
+  async abort(waitMs?: number, id?: string): Promise<Outcome> {
     for (let attempt = 1; ; attempt++) {
       const found = await this.#keys.find();
       const open = openStageOf(found);
-      if (open === undefined) throw new Refused({ kind: "noStage" });
+      if (open === undefined || (id ?? open.id) !== open.id) throw new Refused({ kind: "noStage" });
       const pace = { ...open.pace, waitMs: waitMs ?? open.pace.waitMs };
       this.#stage = open;
       this.#calls.outageMs = pace.waitMs;
