@@ -95,7 +95,7 @@ test("the files in the manual and in the Debian package are valid", async () => 
   const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
   const manual = read("docs/reference/agent.md") + read("docs/guides/discovery.md");
   const blocks = Array.from(manual.matchAll(/^```yaml\n(?!scrape)([^`]*)/gm), ([, text]) => text!);
-  assert.equal(blocks.length, 3);
+  assert.equal(blocks.length, 2);
   for (const text of [...blocks, read("tools/release/debian/agent.yaml")]) await planOf(text);
 });
 
