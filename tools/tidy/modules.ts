@@ -181,8 +181,8 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers system files command-line points proto sockets x509 tls key-files properties settings-files policy core recipes history transfer directory rollouts permissions doctor policies archive console-loader keys changes quordutl",
-      folders: "printers people top replace program rollback apply mirror commands",
+        "base timers system files command-line points proto sockets x509 tls key-files properties settings-files policy core recipes history transfer directory rollouts deploys permissions doctor policies archive console-loader keys changes quordutl",
+      folders: "printers people top replace program rollback deploy apply mirror commands",
     },
   },
 };

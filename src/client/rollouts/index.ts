@@ -7,6 +7,7 @@
  * file that only some machines use, and `open-stages.ts` finds such files.
  */
 export { followRollout, type Rollout } from "./follow.ts";
+export { followedKeys } from "./followed-keys.ts";
 export { filesOfStage, type OpenStage, openStages } from "./open-stages.ts";
 export { Renewals } from "./renewals.ts";
 export {

@@ -205,6 +205,12 @@ const EXTRA_ROWS: readonly Row[] = [
   ],
   [
     PROGRAMS,
+    "deploy",
+    "Give machines a new file in batches; go back if one fails",
+    () => import("./commands/deploy.ts").then((m) => m.deploy),
+  ],
+  [
+    PROGRAMS,
     "rollout",
     "Show which machines have the newest settings, or wait for all",
     () => import("./commands/rollout.ts").then((m) => m.rollout),

@@ -6,7 +6,7 @@ export type Tool = "ctl" | "utl";
 export const EXTRAS: Readonly<Record<Tool, Readonly<Record<string, string>>>> = {
   ctl: {
     "*": "--certs",
-    "": "apply console diff doctor export history import policy rollback rollout run service top tree usage",
+    "": "apply console deploy diff doctor export history import policy rollback rollout run service top tree usage",
     get: "--at --human",
     "make-mirror": "--dest-certs --once --prune --skip-leased",
     member: "replace",

@@ -7,9 +7,11 @@ import { execFile, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { Machine } from "../../../src/commands/quordctl/deploy/testkit.ts";
 import { Recorder } from "../../../src/commands/quordutl/backup/testkit.ts";
 import { Maintenance } from "../../lib/api.ts";
 import { ctlProgram, utlProgram } from "../../lib/binaries.ts";
+import { Fixture } from "../../lib/clients/fixture.ts";
 import { Client } from "../../lib/grpc.ts";
 import {
   endWithUs,
@@ -40,6 +42,7 @@ const STATUS_TIMEOUT = "124";
 const NEEDS_STOPPED = /^quordutl (defrag|migrate|takeover|verify)$/;
 const NEEDS_LEARNER = /^quordctl member promote$/;
 const NEEDS_BACKUP = /^quordutl backup /;
+const NEEDS_MACHINE = /^quordctl deploy$/;
 
 interface Result {
   readonly tried: number;
@@ -84,14 +87,27 @@ async function tryExample({ command, example }: HelpPage): Promise<string | unde
   const learner = NEEDS_LEARNER.test(command) ? [await addLearner(dir, member, second)] : [];
   if (NEEDS_STOPPED.test(command)) await member.stop();
   if (NEEDS_BACKUP.test(command)) await addBackup(dir);
+  const machine = NEEDS_MACHINE.test(command) ? await addMachine(dir, member) : undefined;
   // The ports in the examples may be those of other servers on this machine.
   const script = example
     .replaceAll(":2379", `:${member.ports.client}`)
     .replaceAll(":2380", `:${member.ports.peer}`)
     .replaceAll(":2382", `:${second.peer}`);
   const problem = await type(script, dir, member, LONG.test(command));
+  await machine?.stop();
   await Promise.all([member, ...learner].map((one) => one.stop()));
   return problem;
+}
+
+/** Stores a settings file, writes its next version, and has the machine `web1` follow the key. */
+async function addMachine(dir: string, { endpoint }: Member): Promise<{ stop(): Promise<void> }> {
+  const key = "shop/application.yaml";
+  const fixture = new Fixture({ endpoints: [endpoint] });
+  await fixture.client.put(key, "workers: 4\n");
+  writeFileSync(join(dir, "application.yaml"), "workers: 8\n");
+  const machine = new Machine(fixture.rpc, "web1", key, { takesStages: true });
+  await fixture.ctl(`rollout ${key} --wait=1m`);
+  return { stop: () => machine.stop().then(() => fixture.close()) };
 }
 
 /** Writes the folder `backups`, with a snapshot that is older than the times of the examples. */

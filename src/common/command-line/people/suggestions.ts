@@ -9,9 +9,10 @@ export type ProgramName = "quord" | "quordctl" | "quordutl";
 export const COMMAND_NAMES: Readonly<Record<ProgramName, string>> = {
   quord: "agent backup completion dev gateway grpc-proxy help preflight shims version",
   quordctl:
-    "alarm apply auth check compaction completion console defrag del diff doctor downgrade elect " +
-    "endpoint export get help history import lease lock make-mirror member move-leader options " +
-    "policy put role rollback rollout run service snapshot top tree txn usage user version watch",
+    "alarm apply auth check compaction completion console defrag del deploy diff doctor downgrade " +
+    "elect endpoint export get help history import lease lock make-mirror member move-leader " +
+    "options policy put role rollback rollout run service snapshot top tree txn usage user " +
+    "version watch",
   quordutl: "backup certs completion defrag hashkv help migrate snapshot takeover verify version",
 };
 

@@ -1,0 +1,79 @@
+/** Reads the file of `deploy`, and refuses what no machine should get. */
+import { createReadStream, existsSync } from "node:fs";
+import {
+  anyTextToBytes,
+  concatBytes,
+  errnoText,
+  formatBytes,
+  quoteText,
+  type SystemError,
+} from "../../../common/base/index.ts";
+import { type Advice, EXIT } from "../../../common/command-line/index.ts";
+import { KeyFileError } from "../../../wire/key-files/index.ts";
+import { fileFormatOf, syntaxProblem } from "../../../wire/policy/index.ts";
+import { readWholeFile } from "../../../wire/settings-files/index.ts";
+import { type Ctl, SEND_BYTES_MAX } from "../ctl.ts";
+import { commandLine, fail } from "../deploy/messages.ts";
+import type { Task } from "../deploy/task.ts";
+import { fileWarning } from "./put-file.ts";
+
+/** The path `-` is standard input. Throws `Exit`. */
+export async function readDeployFile(ctl: Ctl, { key }: Task, path: string): Promise<Uint8Array> {
+  const refuse = (advice: Advice): never => fail(ctl, advice, EXIT.invalidInput);
+  const name = path === "-" ? "standard input" : quoteText(path);
+  const bytesMax = ctl.flags["max-request-bytes"] || SEND_BYTES_MAX;
+  const file = await readUpTo(path === "-" ? ctl.io.stdin : createReadStream(path), bytesMax).catch(
+    (error: SystemError) => refuse(readingAdvice(ctl, key, path, error)),
+  );
+  if (file.length > bytesMax) {
+    refuse([
+      `${name} is over the limit of ${formatBytes(bytesMax)}`,
+      "If it is the right file, raise --max-request-bytes of this command and of the servers.",
+    ]);
+  }
+  if (file.length === 0) {
+    refuse([`${name} is empty`, "Check the command that should have written it."]);
+  }
+  const problem = problemOf(fileFormatOf(key) ? key : path, file);
+  if (problem !== undefined) {
+    refuse([`${name} ${problem}`, "Nothing was deployed. Correct it, and run the command again."]);
+  }
+  return file;
+}
+
+/** Stops after the first chunk that goes beyond `bytesMax`. */
+async function readUpTo(input: NodeJS.ReadableStream, bytesMax: number): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of input) {
+    chunks.push(Buffer.from(chunk));
+    bytes += chunks.at(-1)!.length;
+    if (bytes > bytesMax) break;
+  }
+  return concatBytes(chunks);
+}
+
+function readingAdvice(ctl: Ctl, key: string, path: string, error: SystemError): Advice {
+  const what = `cannot read ${quoteText(path)}: ${errnoText(error)}`;
+  if (error.code === "EISDIR") return [what, "One key holds one file. Name that file."];
+  if (error.code !== "ENOENT") return [what];
+  if (!existsSync(key)) return [what, "After the key comes the path of a file, or - for a pipe."];
+  return [what, "The key comes first, and then the file:", commandLine(ctl, "deploy", [path, key])];
+}
+
+/** Why the file is not what the ending of `name` promises. Other endings promise nothing. */
+function problemOf(name: string, file: Uint8Array): string | undefined {
+  const format = fileFormatOf(name);
+  if (format === undefined) return undefined;
+  const warning = fileWarning(anyTextToBytes(name), file);
+  // The rest of the warning is about `put`.
+  const finding = warning?.split("the value ")[1]!.split(";")[0];
+  if (finding !== undefined) return `should be a ${format} file, but ${finding}`;
+  try {
+    return void readWholeFile(file, format);
+  } catch (error) {
+    if (error instanceof KeyFileError) return `is ${syntaxProblem(format, error.message)}`;
+    if (error instanceof RangeError) return "is nested too deeply to be parsed";
+    throw error;
+  }
+}

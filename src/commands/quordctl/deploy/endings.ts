@@ -1,0 +1,119 @@
+/** What `deploy` says at its end: after an outcome, or when it has stopped before one. */
+import { quoteText } from "../../../common/base/index.ts";
+import type { Advice } from "../../../common/command-line/index.ts";
+import type { Outcome, Plan, StageEnded } from "../../../client/deploys/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { undoLine } from "../rollback/undo-line.ts";
+import { commandLine, counted, namesOf, problemLines, stageWays } from "./messages.ts";
+import { notCurrent, rolloutJson } from "./rollout-view.ts";
+
+export interface Ending {
+  /** The fields of the last line of JSON. */
+  readonly json: { readonly result: string; readonly [field: string]: unknown };
+  /** Only a success has the exit status 0. */
+  readonly isSuccess: boolean;
+  readonly advice: Advice;
+}
+
+/** How far a command has come. `confirming` waits for a file that the key had before. */
+export type Phase =
+  | { readonly kind: "planning" | "staging" | "undoing" | "confirming" }
+  | { readonly kind: "committed"; readonly revision: number };
+
+type Of<Kind> = Extract<Outcome, { kind: Kind }>;
+
+/** An abort has no plan. */
+export function endingOf(ctl: Ctl, key: string, outcome: Outcome, plan?: Plan): Ending {
+  if (outcome.kind === "undone") return undoneEnding(ctl, key, outcome);
+  if (outcome.kind === "committed") return committedEnding(ctl, key, outcome, plan!);
+  const { machines } = outcome;
+  const what = `The file is staged on ${namesOf(machines)}. The key has not changed.`;
+  const advice: Advice = [what, ...stageWays(ctl, key)];
+  return { json: { result: "staged", machines }, isSuccess: true, advice };
+}
+
+function committedEnding(ctl: Ctl, key: string, outcome: Of<"committed">, plan: Plan): Ending {
+  const { revision, rollout } = outcome;
+  const { isComplete: isSuccess, machines, rows } = rollout;
+  const failures = rows
+    .filter(({ state }) => state !== "current")
+    .map(({ machine, reason }) => ({ machine, reason }));
+  const result = isSuccess ? "deployed" : "incomplete";
+  const json = { result, revision, failures, ...rolloutJson(rollout) };
+  if (isSuccess) {
+    const what = plan.isUnchanged ? "Nothing to do" : "Deployed";
+    const current = `${counted(machines, "machine is", "machines are")} current`;
+    return { json, isSuccess, advice: [`${what}: ${current}, at revision ${revision}.`] };
+  }
+  const problem = notCurrent(rollout) ?? `only ${machines} of ${counted(plan.reporting)} report`;
+  const phase: Phase = plan.isUnchanged ? { kind: "confirming" } : { kind: "committed", revision };
+  return { json, isSuccess, advice: [problem, ...stateLines(ctl, key, phase)] };
+}
+
+function undoneEnding(ctl: Ctl, key: string, { failures, notBack }: Of<"undone">): Ending {
+  const isAbort = failures.length === 0;
+  const json = { result: isAbort ? "aborted" : "undone", failures, notBack };
+  const areBack = "The key has not changed, and all machines are back on its file.";
+  if (isAbort && notBack.length === 0) {
+    return { json, isSuccess: true, advice: [`Aborted. ${areBack}`] };
+  }
+  const [first, ...others] = problemLines(failures);
+  const what = isAbort
+    ? "the stage is removed, but not all machines are back"
+    : `failed on ${first}`;
+  const lines =
+    notBack.length === 0
+      ? [areBack, "The log of a machine's agent has the details."]
+      : [
+          "The key has not changed. These machines did NOT come back to its file:",
+          ...problemLines(notBack),
+          "Look at the logs of their agents. To see whether they recover:",
+          commandLine(ctl, "rollout", [key]),
+        ];
+  return { json, isSuccess: false, advice: [what, ...others, ...lines] };
+}
+
+/** What has changed when a command stops in this phase, and how to go on. */
+export function stateLines(ctl: Ctl, key: string, phase: Phase): [string, ...string[]] {
+  const rollout = ["To see what the machines have:", commandLine(ctl, "rollout", [key])];
+  switch (phase.kind) {
+    case "planning":
+      return ["This command has changed nothing."];
+    case "confirming":
+      return ["The key had this file already, and this command has changed nothing.", ...rollout];
+    case "staging":
+    case "undoing":
+      return [
+        "The stage stays as it is, and so do the machines.",
+        ...stageWays(ctl, key, { isUndoing: phase.kind === "undoing" }),
+      ];
+    case "committed":
+      return [
+        `The key HAS changed, at revision ${phase.revision}.`,
+        ...rollout,
+        "To give the previous file to all machines at once:",
+        `$ ${undoLine(ctl, [key], { prefix: false, "from-key": false }, phase.revision)}`,
+      ];
+  }
+}
+
+export function endedAdvice(ctl: Ctl, key: string, { changed }: StageEnded, phase: Phase): Advice {
+  const name = quoteText(key);
+  const rollout = commandLine(ctl, "rollout", [key]);
+  if (changed === "stage") {
+    return [
+      `the stage of ${name} was changed meanwhile, so this command has stopped`,
+      "Another deploy has opened it, taken it over or removed it, or the cluster was restored. To see the stage and the machines:",
+      rollout,
+    ];
+  }
+  const hadStage = phase.kind === "staging" || phase.kind === "undoing";
+  return [
+    hadStage
+      ? `a put or a delete of ${name} has ended the stage`
+      : `a put or a delete has changed ${name} while this command waited for the machines`,
+    "All machines now use the key as it is. To see who has changed it, and what the machines have:",
+    commandLine(ctl, "history", [key], "--keys-only"),
+    rollout,
+  ];
+}

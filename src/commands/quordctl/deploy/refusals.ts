@@ -1,0 +1,167 @@
+/** Words each refusal of a deployment, with its way out. */
+import { posix } from "node:path";
+import { formatDuration, quoteText } from "../../../common/base/index.ts";
+import { type Advice, nearestNames, shellWord } from "../../../common/command-line/index.ts";
+import type { Refusal } from "../../../client/deploys/index.ts";
+import type { Read } from "../../../client/history/index.ts";
+import { followedKeys, readRows, recordKeyOf } from "../../../client/rollouts/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { commandLine, namesOf, stageWays } from "./messages.ts";
+import { grantLine, stageGrant } from "./permissions.ts";
+import { TURN_STAGES_ON } from "./plan-view.ts";
+import { stageSentences } from "./stage-view.ts";
+import type { Task } from "./task.ts";
+
+/** Of more unknown names, only the first ones get a suggestion. */
+const SUGGESTIONS_MAX = 5;
+const TURN_REPORTS_ON =
+  'An agent reports if its entry for the key has "stages: true". With only "report: true", it ' +
+  "gets each file when the key changes. Its user must be allowed to write rollout-reports/.";
+
+/** Reads only to make suggestions, and does without them if that fails. */
+export async function refusalAdvice(
+  ctl: Ctl,
+  read: Read,
+  task: Task,
+  refusal: Refusal,
+): Promise<Advice> {
+  const { key, path } = task;
+  const name = quoteText(key);
+  const put = `${commandLine(ctl, "put", [key])} < ${shellWord(path && path !== "-" ? path : "FILE")}`;
+  const rollout = commandLine(ctl, "rollout", [key]);
+  switch (refusal.kind) {
+    case "keyMissing":
+      return [
+        `the key ${name} does not exist`,
+        ...(await keyHints(read, key)),
+        "A machine needs a file to go back to, so the first file of a new key is stored with put:",
+        put,
+      ];
+    case "noMachines":
+      return [
+        `no machine reports on ${name}`,
+        ...(await keyHints(read, key)),
+        ...(path === undefined
+          ? ["Start the agents, or undo the stage:", commandLine(ctl, "deploy", [key], "--abort")]
+          : ["To change the key without trying the file on a machine:", put]),
+      ];
+    case "noStage":
+      return [
+        `no stage of ${name} is open`,
+        "If there was one, it was finished or undone, or a write of the key has ended it. To see what the machines have:",
+        rollout,
+      ];
+    case "stageOpen":
+    case "stageFailed": {
+      const { stage } = refusal;
+      const isUndoing = stage.failure !== undefined;
+      return [...stageSentences({ key, stage }), ...stageWays(ctl, key, { isUndoing })];
+    }
+    case "unknownRecord":
+      return [
+        `${quoteText(recordKeyOf(key))} is no stage that this quordctl knows`,
+        "If a newer quordctl has written it, use that one. Otherwise, delete it:",
+        commandLine(ctl, "del", [recordKeyOf(key)]),
+      ];
+    case "fileChanged":
+      return [
+        `somebody has changed or deleted the staged file of ${name}`,
+        "Undo the stage, and then deploy the file again:",
+        commandLine(ctl, "deploy", [key], "--abort"),
+      ];
+    default:
+      return machinesAdvice(ctl, read, task, refusal);
+  }
+}
+
+async function machinesAdvice(
+  ctl: Ctl,
+  read: Read,
+  task: Task,
+  { kind, machines }: Extract<Refusal, { machines: unknown }>,
+): Promise<Advice> {
+  const { key } = task;
+  const names = namesOf(machines);
+  switch (kind) {
+    case "silent":
+      return [
+        `no sign of life from ${names}`,
+        "Such a machine may be paused, cut off or gone. Bring it back, or leave it out. It then gets the file when the key changes:",
+        skipLine(ctl, task, machines),
+      ];
+    case "mayNotReadStage":
+      return [
+        `these machines may not read the stage: ${names}`,
+        "An administrator can grant that to the role of each machine's user:",
+        grantLine(ctl, "ROLE", stageGrant(key, "read")),
+        "Or leave them out. They then get the file when the key changes:",
+        skipLine(ctl, task, machines),
+      ];
+    case "takeNoStages":
+      return [`--machines names machines that take no stages: ${names}`, TURN_STAGES_ON];
+    case "unknown":
+      return [
+        `--machines names machines that do not report on ${quoteText(key)}: ${names}`,
+        ...machineHints(machines, await reportingMachines(read, key).catch(() => [])),
+      ];
+  }
+}
+
+/** The same deployment without these machines. */
+function skipLine(ctl: Ctl, { key, path, request }: Task, machines: readonly string[]): string {
+  const { pace = {}, skip = [], machines: wanted } = request;
+  const list = (names: readonly string[]): string => shellWord(names.join(","));
+  const others = wanted?.filter((machine) => !machines.includes(machine));
+  const flags = [
+    path === undefined && "--continue",
+    pace.batch !== undefined && `--batch ${pace.batch}`,
+    pace.holdMs !== undefined && `--hold ${formatDuration(pace.holdMs)}`,
+    pace.waitMs !== undefined && `--wait ${formatDuration(pace.waitMs)}`,
+    // Without --machines, a trial would become a deployment to all.
+    others !== undefined && `--machines ${others.length > 0 ? list(others) : "OTHER"}`,
+    `--skip ${list([...skip, ...machines])}`,
+  ];
+  const operands = path === undefined ? [key] : [key, path === "-" ? "FILE" : path];
+  return commandLine(ctl, "deploy", operands, ...flags.filter((flag) => flag !== false));
+}
+
+/** A warning about names in `--skip` that may be mistyped. Rejects as `read` does. */
+export async function skipWarning(read: Read, { key, request }: Task): Promise<Advice | undefined> {
+  if (!request.skip?.length) return undefined;
+  const known = await reportingMachines(read, key);
+  const unknown = request.skip.filter((machine) => !known.includes(machine));
+  if (unknown.length === 0) return undefined;
+  const what = `--skip names machines that do not report on ${quoteText(key)}`;
+  return [`${what}: ${namesOf(unknown)}`, ...machineHints(unknown, known)];
+}
+
+async function reportingMachines(read: Read, key: string): Promise<string[]> {
+  const { rows } = await readRows(read, key, { isExact: true });
+  return [...new Set(rows.map(({ machine }) => machine))];
+}
+
+function machineHints(unknown: readonly string[], known: readonly string[]): string[] {
+  const near = unknown.slice(0, SUGGESTIONS_MAX).flatMap((machine) => similarNames(machine, known));
+  if (near.length > 0) return [`Similar names that report: ${namesOf([...new Set(near)])}`];
+  return known.length > 0 ? [`These report: ${namesOf(known)}`] : [];
+}
+
+async function keyHints(read: Read, key: string): Promise<string[]> {
+  const followed = await followedKeys(read).catch((): string[] => []);
+  if (followed.includes(key)) return [];
+  const sameFile = followed.filter((other) => posix.basename(other) === posix.basename(key));
+  const near = [...new Set([...similarNames(key, followed), ...sameFile])];
+  const listed = (keys: readonly string[]): string => namesOf(keys.map(quoteText), SUGGESTIONS_MAX);
+  if (near.length > 0)
+    return [`Did you mean ${listed(near)}? Machines report on that.`, TURN_REPORTS_ON];
+  return [
+    ...(followed.length > 0 ? [`Machines report on ${listed(followed)}.`] : []),
+    TURN_REPORTS_ON,
+  ];
+}
+
+/** `nearestNames` is made for flags, and expects names in lower case and without underscores. */
+function similarNames(typed: string, names: readonly string[]): string[] {
+  const byPlainName = Map.groupBy(names, (name) => name.toLowerCase().replaceAll("_", "-"));
+  return nearestNames(typed, byPlainName.keys()).flatMap((plain) => byPlainName.get(plain)!);
+}

@@ -1,0 +1,317 @@
+/** `quordctl deploy` and the stages of `quordctl rollout`, against a real member. */
+import assert from "node:assert/strict";
+import { PassThrough } from "node:stream";
+import { test, type TestContext } from "node:test";
+import { PATIENT, startFixture } from "../../../../test/lib/clients/fixture.ts";
+import { until } from "../../../../test/lib/until.ts";
+import { useVirtualTime } from "../../../common/timers/testkit.ts";
+import type { TestOptions } from "../../../server/embedded/index.ts";
+import { main } from "../main.ts";
+import { Machine, type MachineOptions } from "./testkit.ts";
+
+const KEY = "shop/app.yaml";
+const [OLD, NEW, BAD] = ["workers: 1\n", "workers: 2\n", "workers: bad\n"];
+
+/** A command that runs. `shown` has both outputs so far, without the flags of the connection. */
+class Command {
+  shown = "";
+  readonly stdin = new PassThrough();
+  /** The status, and all that was shown. */
+  readonly ended: Promise<string>;
+  readonly #listeners = new Set(process.listeners("SIGINT"));
+
+  constructor(words: readonly string[], { isTTY = false } = {}) {
+    const write = (chunk: string | Uint8Array): void => {
+      this.shown += String(Buffer.from(chunk)).replace(/ --(endpoints|[a-z]+-timeout)=\S+/g, "");
+    };
+    const io = {
+      stdin: Object.assign(this.stdin, { isTTY }),
+      stdout: { write },
+      stderr: { write },
+    };
+    this.ended = main(words, {}, io).then((status) => `${status} ${this.shown}`);
+  }
+
+  shows(text: string): Promise<void> {
+    return until(() => this.shown.includes(text));
+  }
+
+  /** Calls the command's handler of Ctrl-C, and not those of the test runner. */
+  interrupt(): Promise<string> {
+    for (const one of process.listeners("SIGINT")) if (!this.#listeners.has(one)) one("SIGINT");
+    return this.ended;
+  }
+}
+
+process.setMaxListeners(0);
+
+async function start(t: TestContext, names = "web1 web2 web3", options?: TestOptions) {
+  useVirtualTime(t);
+  const user = options?.users && { user: { name: "root", password: "pw" } };
+  const { fixture } = await startFixture(t, options, user);
+  const { client, rpc } = fixture;
+  await client.put(KEY, OLD);
+  const join = async (name: string, more: Partial<MachineOptions> = {}): Promise<Machine> => {
+    const machine = new Machine(rpc, name, KEY, { takesStages: true, ...more });
+    t.after(() => machine.stop());
+    const reports = () => client.range({ prefix: `rollout-reports/${name}/` }).toArray();
+    await until(async () => (await reports()).length > 0);
+    return machine;
+  };
+  const machines = await Promise.all((names.match(/\S+/g) ?? []).map((name) => join(name)));
+  const begin = (line: string, terminal?: { isTTY: boolean }): Command =>
+    new Command([`--endpoints=${fixture.endpoint}`, ...PATIENT, ...line.split(" ")], terminal);
+  const deploying = (file: string, flags = "", key = KEY): Command => {
+    const command = begin(`deploy ${key} - --yes --hold=1s ${flags}`.trim());
+    command.stdin.end(file);
+    return command;
+  };
+  const deploy = (file: string, flags?: string, key?: string) => deploying(file, flags, key).ended;
+  const said = (line: string): Promise<string> => begin(line).ended;
+  const value = async (): Promise<string | undefined> => (await client.get(KEY))?.text;
+  const stageKeys = async (): Promise<number> =>
+    (await client.range({ prefix: "rollout-stages/" }).toArray()).length;
+  return { client, machines, join, begin, deploying, deploy, said, value, stageKeys };
+}
+
+/** Lines of advice are wrapped, so any white space matches any other. */
+function assertHas(text: string, ...parts: readonly string[]): void {
+  const plain = (one: string): string => one.replace(/\s+/g, " ");
+  for (const part of parts) assert.ok(plain(text).includes(plain(part)), `${part}\nin: ${text}`);
+}
+
+const eventsOf = (shown: string): Record<string, unknown>[] =>
+  shown.match(/\{"event".*/g)!.map((line) => JSON.parse(line));
+
+const CONTINUE = `quordctl deploy ${KEY} --continue`;
+const ABORT = `quordctl deploy ${KEY} --abort`;
+
+test("a good file reaches the machines in batches, and then the key", async (t) => {
+  const { deploy, machines, value, stageKeys } = await start(t);
+  const shown = await deploy(NEW, "--batch=2");
+  assertHas(
+    shown,
+    `0 changed ${KEY} - workers: 1 + workers: 2 Batch 1: web1 Batch 2: web2, web3`,
+    "Batch 1 of 2: web1",
+    "current, holding for 1s Batch 2 of 2: web2, web3",
+    "Deployed: 3 machines are current",
+  );
+  assert.deepEqual([await value(), await stageKeys()], [NEW, 0]);
+  for (const { files } of machines) assert.deepEqual(files, [OLD, NEW]);
+  assert.match(await deploy(NEW), /^0 .* has this file already\.\nNothing to do: 3 machines/);
+});
+
+test("a bad file stops at the first machine, which is named with its reason", async (t) => {
+  const { deploy, machines, value } = await start(t);
+  const shown = await deploy(BAD);
+  assert.match(shown, /^1 /);
+  assertHas(shown, "Going back: web1", "Error: failed on web1: check: bad", "machines are back");
+  assert.deepEqual(
+    machines.map(({ files }) => files),
+    [[OLD, BAD, OLD], [OLD], [OLD]],
+  );
+  assert.equal(await value(), OLD);
+});
+
+test("a machine that does not come back is named, and its text cannot steer a terminal", async (t) => {
+  const { deploy, join } = await start(t, "");
+  let isBroken = false;
+  const failureOf = (file: string) => ((isBroken ||= file === BAD) ? "\x1b[2Jdown" : undefined);
+  await join("web1", { failureOf });
+  const shown = await deploy(BAD);
+  assertHas(shown, "did NOT come back to its file: web1: \\x1b[2Jdown", `quordctl rollout ${KEY}`);
+  assert.ok(!shown.includes("\x1b"));
+  assertHas(await deploy(NEW, "--dry-run"), "the present file has failed there: web1: \\x1b[2J");
+});
+
+test("JSON has the plan, the events and the result, each on a line", async (t) => {
+  const { deploy } = await start(t, "web1");
+  const dry = eventsOf(await deploy(NEW, "-w=json --dry-run"));
+  assert.deepEqual(dry[0]!["diff"], ["- workers: 1", "+ workers: 2"]);
+  assert.deepEqual(dry.slice(1), [{ event: "result", result: "dry-run" }]);
+  assert.deepEqual(eventsOf(await deploy(BAD, "-w=json")).at(-1), {
+    event: "result",
+    result: "undone",
+    failures: [{ machine: "web1", reason: "check: bad" }],
+    notBack: [],
+  });
+  const shown = await deploy(NEW, "-w=json --keys-only");
+  assert.match(shown, /^0 (\{.*\}\n)+$/);
+  assert.doesNotMatch(shown, /workers/);
+  const events = eventsOf(shown).filter(({ event }) => event !== "waiting");
+  assert.equal(events.map(({ event }) => event).join(), "plan,batch,holding,committed,result");
+  assert.equal(events[4]!["result"], "deployed");
+  assert.equal(events[4]!["revision"], events[3]!["revision"]);
+});
+
+test("a dry run writes nothing, and shortens the batches of a large fleet", async (t) => {
+  const names = Array.from({ length: 12 }, (_, at) => `m${at + 1}`).join(" ");
+  const { deploy, stageKeys } = await start(t, names);
+  const shown = await deploy(NEW, "--dry-run --batch=1 --keys-only");
+  assertHas(shown, `0 changed ${KEY} Batch 1: m1`, "m7 (4 more batches) Batch 12: m12", "Dry run");
+  assert.equal(await stageKeys(), 0);
+});
+
+test("a trial stays open, refuses another file, and is finished by --continue", async (t) => {
+  const { deploy, said, value } = await start(t);
+  assertHas(await deploy(NEW, "--machines=web2"), "0 changed", "staged on web2", CONTINUE, ABORT);
+  assertHas(await deploy(BAD), "1 Error: a stage of", "open for", "is for: web2", CONTINUE, ABORT);
+  assert.equal(await value(), OLD);
+  const shown = await said(`deploy ${KEY} --continue --yes`);
+  assertHas(shown, "0 changed", "+ workers: 2", "Staged already: web2", "so for 1s", "Deployed");
+  assert.equal(await value(), NEW);
+});
+
+test("--abort asks, and succeeds only if all machines come back", async (t) => {
+  const { deploy, begin, said, machines, stageKeys } = await start(t, "web1");
+  await deploy(NEW, "--machines=web1");
+  const answer = (text: string): Promise<string> => {
+    const command = begin(`deploy ${KEY} --abort`, { isTTY: true });
+    command.stdin.end(text);
+    return command.ended;
+  };
+  assertHas(await answer("\n"), "1 A stage", "back to the key's file? [y/N] Error: nothing was");
+  assertHas(await said(`deploy ${KEY} --abort --dry-run`), "0 A stage", "Dry run");
+  assert.equal(await stageKeys(), 2);
+  assertHas(await answer("y\n"), "0 A stage", "Aborted.");
+  await deploy(NEW, "--machines=web1");
+  machines[0]!.isStuck = true;
+  const shown = await said(`deploy ${KEY} --abort --yes --wait=2s`);
+  assertHas(shown, "1 A stage", "not all machines are back", "web1: has not confirmed");
+});
+
+test("Ctrl-C stops in a batch and at the question, and says how to go on", async (t) => {
+  const { deploying, begin, stageKeys } = await start(t);
+  const running = deploying(NEW, "--hold=1h");
+  await running.shows("holding");
+  assertHas(await running.interrupt(), "5 changed", "Error: interrupted", CONTINUE, ABORT);
+  const asking = begin(`deploy ${KEY} --continue`, { isTTY: true });
+  await asking.shows("Deploy to 3 machines, in 2 batches? [y/N]");
+  assertHas(await asking.interrupt(), "5 changed", "has changed nothing", CONTINUE);
+  assert.equal(await stageKeys(), 2);
+});
+
+test("a stage that was interrupted while it was undone can only be aborted", async (t) => {
+  const { deploying, said, join } = await start(t, "");
+  const failureOf = (file: string) => (file === BAD ? ((web1.isStuck = true), "bad") : undefined);
+  const web1: Machine = await join("web1", { failureOf });
+  const running = deploying(BAD);
+  await running.shows("Going back");
+  for (const shown of [await running.interrupt(), await said(`deploy ${KEY} --continue --yes`)]) {
+    assertHas(shown, ABORT);
+    assert.ok(!shown.includes("--continue"), shown);
+  }
+  assertHas(await said(`rollout ${KEY}`), "It is being undone: web1: bad");
+});
+
+test("a put ends the stage, whose keys the command then removes", async (t) => {
+  const { deploying, deploy, said, client, stageKeys } = await start(t, "web1");
+  const running = deploying(NEW, "--hold=1h");
+  await running.shows("holding");
+  await client.put(KEY, "workers: 3\n");
+  assertHas(await running.ended, "1 changed", "has ended the stage All machines now use the key");
+  assert.equal(await stageKeys(), 0);
+  for (const flag of ["--abort", "--continue"]) {
+    await deploy(NEW, "--machines=web1");
+    await client.put(KEY, OLD);
+    assertHas(await said(`deploy ${KEY} ${flag} --yes`), "1 Error: no stage of");
+    assert.equal(await stageKeys(), 0);
+  }
+});
+
+test("machines without stages are announced, and their failure says that the key has changed", async (t) => {
+  const { deploy, join, said, value } = await start(t, "");
+  await join("old1", { takesStages: undefined });
+  assertHas(await deploy(NEW, "--machines=old1"), "1 Error: --machines names", '"stages: true"');
+  const shown = await deploy(BAD, "--wait=3s");
+  assertHas(
+    shown,
+    "1 changed",
+    "take no stages: old1 Warning: NO MACHINE TRIES THIS FILE FIRST",
+    "old1 failed file (check: bad) Error: not current: old1 The key HAS changed",
+  );
+  await said(`${/quordctl (rollback .*)/.exec(shown)![1]} --yes`);
+  assert.equal(await value(), OLD);
+});
+
+test("a mistyped key or machine gets a similar name", async (t) => {
+  const { deploy, client } = await start(t);
+  const meant = `Did you mean "${KEY}"?`;
+  assertHas(await deploy(NEW, "", "shop/app.yml"), "1 Error: the key", "does not exist", meant);
+  await client.put("test/app.yaml", OLD);
+  assertHas(await deploy(NEW, "", "test/app.yaml"), "no machine reports", meant, "report: true");
+  assertHas(await deploy(NEW, "--machines=wbe2"), "1 Error", "Similar names that report: web2");
+  assertHas(await deploy(NEW, "--skip=db --dry-run"), "0 Warning: --skip", "These report: web1");
+});
+
+test("a silent machine, or one that may not read the stage, refuses until it is skipped", async (t) => {
+  const { deploy, join, machines } = await start(t, "web1 web2");
+  await machines[1]!.stop();
+  await join("web3", { takesStages: false });
+  assertHas(await deploy(NEW), "no sign of life from web2", `${KEY} FILE --hold 1s --skip web2`);
+  assertHas(await deploy(NEW, "--machines=web2"), "--machines OTHER --skip web2");
+  assertHas(
+    await deploy(NEW, "--skip=web2"),
+    `quordctl role grant-permission ROLE read rollout-stages/${KEY}/ --prefix`,
+    "--skip web2,web3",
+  );
+  assertHas(await deploy(NEW, "--skip=web2,web3 --dry-run"), "0 changed", "changes: web2, web3");
+});
+
+test("a policy refuses a file before any machine gets it, and admits one that fits", async (t) => {
+  const { deploy, client, machines } = await start(t, "web1");
+  const workers = {
+    type: "object",
+    required: ["workers"],
+    properties: { workers: { type: "integer" } },
+  };
+  const schema = { type: "object", properties: { "app.yaml": workers } };
+  await client.put("quord-policies/shop", JSON.stringify({ version: 1, prefix: "shop/", schema }));
+  assertHas(
+    await deploy("workers: many\n"),
+    "1 changed",
+    "Error: nothing was deployed:",
+    "integer",
+  );
+  assert.deepEqual(machines[0]!.files, [OLD]);
+  assertHas(await deploy(NEW), "0 changed", "Deployed");
+});
+
+test("missing permissions come with the lines that grant them, and a dry run only warns", async (t) => {
+  const users = { root: "pw", ci: { password: "pw", read: ["shop/", "rollout-reports/"] } };
+  const { deploy, said } = await start(t, "web1", { users });
+  const asRoot = (line: string) => said(`--user=root:pw ${line}`);
+  assert.equal(await said(`--user=ci:pw rollout ${KEY}`), "0 web1  current  file\n");
+  const grants = (await deploy(NEW, "--user=ci:pw")).match(/role grant-permission .*/g)!;
+  assert.deepEqual(grants, [
+    `role grant-permission ci readwrite ${KEY}`,
+    `role grant-permission ci readwrite rollout-stages/${KEY}/ --prefix`,
+  ]);
+  await asRoot(grants[1]!);
+  assertHas(await deploy(NEW, "--user=ci:pw --dry-run"), "0 changed", "Warning: this", grants[0]!);
+  assertHas(await deploy(NEW, "--user=ci:pw"), "1 changed", "Error: this user lacks");
+  await asRoot(grants[0]!);
+  assertHas(await deploy(NEW, "--user=ci:pw"), "0 changed", "Deployed");
+});
+
+test("rollout shows an open stage in each format, and nothing of stages without one", async (t) => {
+  const { deploy, said } = await start(t, "web1 web2");
+  const json = async () => JSON.parse(/\{.*/.exec(await said(`rollout ${KEY} -w=json`))![0]);
+  const before = await json();
+  assert.equal(Object.keys(before).join(), "complete,machines,reports");
+  assert.equal(Object.keys(before.reports[0]).join(), "machine,lease,name,state,reason");
+  const long = Array.from({ length: 50 }, (_, at) => `k${at}: 1\n`).join("");
+  await deploy(long, "--machines=web1");
+  assertHas(
+    await said("rollout shop/"),
+    `1 web1 staged file web2 current file A stage of "${KEY}" has been open for`,
+    "Its file is for: web1 - workers: 1 + k0: 1",
+    "(11 more lines) Error: not current: web1",
+    CONTINUE,
+    ABORT,
+  );
+  assertHas(await said(`rollout ${KEY} -w=table`), "OPEN STAGE", "+ k0: 1");
+  assert.doesNotMatch(await said(`rollout ${KEY} --keys-only`), /workers|k0/);
+  const [stage] = (await json()).stages;
+  assert.deepEqual([stage.key, stage.machines, stage.diff.length], [KEY, ["web1"], 41]);
+});

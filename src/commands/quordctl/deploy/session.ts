@@ -1,0 +1,204 @@
+/**
+ * The course of one `quordctl deploy`; `client/deploys` does the work. `task.ts` reads the command
+ * line. `plan-view.ts` shows the plan, and `display.ts` the progress. `refusals.ts`,
+ * `permissions.ts` and `endings.ts` word the last message, with the parts in `messages.ts`.
+ * `rollout-view.ts` and `stage-view.ts` also serve `quordctl rollout`.
+ */
+import { anyTextToBytes } from "../../../common/base/index.ts";
+import { type Advice, EXIT, Exit } from "../../../common/command-line/index.ts";
+import {
+  type Client,
+  Deadline,
+  describeError,
+  kv,
+  StatusError,
+} from "../../../client/core/index.ts";
+import {
+  type DeployEvent,
+  Deployment,
+  type Outcome,
+  type Plan,
+  Refused,
+  StageEnded,
+} from "../../../client/deploys/index.ts";
+import type { Read, Source } from "../../../client/history/index.ts";
+import { decodeStage, recordKeyOf, type Stage } from "../../../client/rollouts/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { aborted, interrupts } from "../interrupts.ts";
+import { reasonOf } from "../rollback/failures.ts";
+import { Display } from "./display.ts";
+import { endedAdvice, endingOf, type Phase, stateLines } from "./endings.ts";
+import { counted, fail, oneLine, say, stageWays } from "./messages.ts";
+import { isDenied, permissionAdvice } from "./permissions.ts";
+import { planJson, planView, questionOf, untriedWarning } from "./plan-view.ts";
+import { refusalAdvice, skipWarning } from "./refusals.ts";
+import { rolloutView } from "./rollout-view.ts";
+import { stageJson, stageLines } from "./stage-view.ts";
+import type { Task } from "./task.ts";
+
+/** `file` is undefined for `--continue` and `--abort`. Throws `Exit`. */
+export async function runTask(ctl: Ctl, task: Task, file: Uint8Array | undefined): Promise<void> {
+  const client = await ctl.connect(undefined, { isQuiet: true });
+  await new Session(ctl, client, task).run(file);
+}
+
+class Session {
+  readonly #ctl: Ctl;
+  readonly #task: Task;
+  readonly #signal = interrupts();
+  readonly #source: Pick<Source, "call">;
+  readonly #read: Read = (request) => this.#source.call(kv.range, request);
+  readonly #deployment: Deployment;
+  readonly #display: Display;
+  #phase: Phase = { kind: "planning" };
+  /** The stage that was open before this command. */
+  #foundStage: Stage | undefined;
+
+  constructor(ctl: Ctl, client: Client, task: Task) {
+    [this.#ctl, this.#task, this.#display] = [ctl, task, new Display(ctl)];
+    const [timeoutMs, signal] = [ctl.flags["command-timeout"], this.#signal];
+    this.#source = {
+      call: (method, request) =>
+        client.call(method, request, { deadline: Deadline.in(timeoutMs), signal }),
+    };
+    const onEvent = (event: DeployEvent): void => this.#note(event);
+    this.#deployment = new Deployment(client, { key: task.key, timeoutMs, signal, onEvent });
+  }
+
+  async run(file: Uint8Array | undefined): Promise<void> {
+    try {
+      await (this.#task.isAbort ? this.#abort() : this.#deploy(file));
+    } catch (error) {
+      this.#display.stop();
+      if (error instanceof Exit) throw error;
+      await this.#explain(error);
+    } finally {
+      this.#deployment.close();
+    }
+  }
+
+  async #deploy(file: Uint8Array | undefined): Promise<void> {
+    const [ctl, task] = [this.#ctl, this.#task];
+    // A mistyped name in --skip may be why the plan is refused, so its warning comes first.
+    this.#warn(await skipWarning(this.#read, task));
+    const plan = await this.#deployment.plan({ ...task.request, file });
+    if (plan.isOpen) this.#foundStage = plan.stage;
+    if (ctl.format === "json") this.#display.json("plan", planJson(task, plan, ctl.flags.hex));
+    else ctl.show(planView(task, plan, ctl.flags.hex));
+    this.#warn(untriedWarning(plan));
+    if (!plan.isUnchanged) await this.#checkWrites(plan);
+    if (task.isDryRun) return this.#endDryRun();
+    if (!plan.isUnchanged) await this.#confirm(questionOf(plan));
+    this.#phase = { kind: plan.isUnchanged ? "confirming" : "staging" };
+    this.#display.begin(plan.isUnchanged ? "Rollout" : "Stage");
+    this.#end(await this.#deployment.run(plan), plan);
+  }
+
+  async #abort(): Promise<void> {
+    const { key, isDryRun, request } = this.#task;
+    const stage = (this.#foundStage = await this.#findStage());
+    this.#display.json("plan", { abort: true, ...stageJson({ key, stage }) });
+    for (const line of stageLines({ key, stage })) this.#display.line(line);
+    if (isDryRun) return this.#endDryRun();
+    await this.#confirm(`Take ${counted(stage.batches.flat().length)} back to the key's file?`);
+    this.#phase = { kind: "undoing" };
+    this.#display.begin("Going back");
+    this.#end(await this.#deployment.abort(request.pace?.waitMs));
+  }
+
+  /** Rejects with `Refused` unless a stage is open. */
+  async #findStage(): Promise<Stage> {
+    const { key } = this.#task;
+    const [record] = (await this.#read({ key: anyTextToBytes(recordKeyOf(key)) })).kvs;
+    const [present] = (await this.#read({ key: anyTextToBytes(key), keysOnly: true })).kvs;
+    const stage = record && decodeStage(record.value);
+    if (record && !stage) throw new Refused({ kind: "unknownRecord" });
+    if (!stage || stage.base !== present?.modRevision) throw new Refused({ kind: "noStage" });
+    return stage;
+  }
+
+  /** A dry run may be a review by a user who only reads, so a missing permission only warns. */
+  async #checkWrites(plan: Plan): Promise<void> {
+    const refusal = await this.#deployment.refusalOf(plan);
+    this.#signal.throwIfAborted();
+    if (refusal === undefined) return;
+    if (!isDenied(refusal)) {
+      throw new Exit(EXIT.error, `nothing was deployed: ${oneLine(reasonOf(refusal))}`);
+    }
+    if (!this.#task.isDryRun) throw refusal;
+    this.#warn(await permissionAdvice(this.#ctl, this.#source, this.#task.key));
+  }
+
+  async #confirm(question: string): Promise<void> {
+    if (!this.#task.asks) return;
+    this.#ctl.err(`${question} [y/N] `);
+    const answer = await Promise.race([this.#ctl.lines.lastOrNext(), aborted(this.#signal)]);
+    this.#signal.throwIfAborted();
+    if (/^\s*y(es)?\s*$/i.test(answer ?? "")) return;
+    throw new Exit(EXIT.error, `nothing was ${this.#task.isAbort ? "aborted" : "deployed"}`);
+  }
+
+  #note(event: DeployEvent): void {
+    if (event.kind === "failed") this.#phase = { kind: "undoing" };
+    if (event.kind === "committed") this.#phase = event;
+    this.#display.show(event);
+  }
+
+  #warn(advice: Advice | undefined): void {
+    if (advice !== undefined) say(this.#ctl, "Warning", advice);
+  }
+
+  #endDryRun(): void {
+    this.#display.json("result", { result: "dry-run" });
+    this.#display.line("Dry run: nothing was written.");
+  }
+
+  #end(outcome: Outcome, plan?: Plan): void {
+    const ctl = this.#ctl;
+    this.#display.stop();
+    const { json, isSuccess, advice } = endingOf(ctl, this.#task.key, outcome, plan);
+    if (outcome.kind === "committed") {
+      for (const warning of outcome.rollout.warnings) this.#warn([warning]);
+      if (!isSuccess && ctl.format === "simple") ctl.show(rolloutView(outcome.rollout));
+    }
+    this.#display.json("result", json);
+    if (!isSuccess) fail(ctl, advice);
+    for (const line of advice) this.#display.line(line.replace(/^\$ /, "  "));
+  }
+
+  /** Throws `Exit`, or `error` if that is a bug. */
+  async #explain(error: unknown): Promise<never> {
+    const [ctl, task, phase] = [this.#ctl, this.#task, this.#phase];
+    const state = stateLines(ctl, task.key, phase);
+    const isPlanning = phase.kind === "planning";
+    if (this.#signal.aborted) {
+      // A terminal has echoed ^C, or the question is still on the line.
+      if (ctl.io.stderr.isTTY) ctl.err("\n");
+      const stage = isPlanning ? this.#foundStage : undefined;
+      const ways = stage ? stageWays(ctl, task.key, { isUndoing: !!stage.failure }) : [];
+      fail(ctl, ["interrupted", ...state, ...ways], EXIT.interrupted);
+    }
+    if (error instanceof Refused) {
+      const isOver =
+        task.path === undefined && ["noStage", "keyMissing"].includes(error.refusal.kind);
+      if (isOver) await this.#removeEnded();
+      const refusal = isOver ? ({ kind: "noStage" } as const) : error.refusal;
+      fail(ctl, await refusalAdvice(ctl, this.#read, task, refusal));
+    }
+    if (error instanceof StageEnded) {
+      if (error.changed === "key") await this.#removeEnded();
+      fail(ctl, endedAdvice(ctl, task.key, error, phase));
+    }
+    if (isDenied(error)) {
+      const advice = await permissionAdvice(ctl, this.#source, task.key);
+      fail(ctl, [...advice, ...(isPlanning ? [] : state)]);
+    }
+    if (!isPlanning) say(ctl, "Note", state);
+    throw error instanceof StatusError ? new Exit(EXIT.error, describeError(error)) : error;
+  }
+
+  /** An ended stage has no effect, so nothing is lost if it cannot be removed. */
+  async #removeEnded(): Promise<void> {
+    if (!this.#task.isDryRun) await this.#deployment.removeEnded().catch(() => {});
+  }
+}
