@@ -36,7 +36,11 @@ export async function readDeployFile(ctl: Ctl, { key }: Task, path: string): Pro
   }
   const problem = problemOf(fileFormatOf(key) ? key : path, file);
   if (problem !== undefined) {
-    refuse([`${name} ${problem}`, "Nothing was deployed. Correct it, and run the command again."]);
+    refuse([
+      `${name} ${problem}`,
+      "Nothing was deployed. Correct the file, and run the command again.",
+      "If your program reads it as it is, give the key and the file another ending, such as .jsonc or .conf. It is then not parsed.",
+    ]);
   }
   return file;
 }

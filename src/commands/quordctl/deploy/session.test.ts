@@ -180,6 +180,18 @@ test("--abort asks, and succeeds only if all machines come back", async (t) => {
   assertHas(shown, "1 A stage", "not all machines are back", "web1: has not confirmed");
 });
 
+test("--abort leaves a stage alone that was opened during its question", async (t) => {
+  const { deploy, begin, client, stageKeys } = await start(t, "web1");
+  await deploy(NEW, "--machines=web1");
+  const asking = begin(`deploy ${KEY} --abort`, { isTTY: true });
+  await asking.shows("[y/N]");
+  await client.put(KEY, OLD);
+  await deploy(NEW, "--machines=web1");
+  asking.stdin.end("y\n");
+  assertHas(await asking.ended, "1 A stage", "was changed meanwhile");
+  assert.equal(await stageKeys(), 2);
+});
+
 test("Ctrl-C stops in a batch and at the question, and says how to go on", async (t) => {
   const { deploying, begin, stageKeys } = await start(t);
   const running = deploying(NEW, "--hold=1h");
@@ -266,7 +278,10 @@ test("a policy refuses a file before any machine gets it, and admits one that fi
     properties: { workers: { type: "integer" } },
   };
   const schema = { type: "object", properties: { "app.yaml": workers } };
-  await client.put("quord-policies/shop", JSON.stringify({ version: 1, prefix: "shop/", schema }));
+  await client.put(
+    "quord-policies/shop",
+    JSON.stringify({ version: 1, parse: true, prefix: "shop/", schema }),
+  );
   assertHas(
     await deploy("workers: many\n"),
     "1 changed",

@@ -103,7 +103,11 @@ class Session {
     await this.#confirm(`Take ${counted(stage.batches.flat().length)} back to the key's file?`);
     this.#phase = { kind: "undoing" };
     this.#display.begin("Going back");
-    this.#end(await this.#deployment.abort(request.pace?.waitMs));
+    const outcome = await this.#deployment.abort(request.pace?.waitMs, stage.id).catch((error) => {
+      // The stage that was shown is gone, and another one may be open.
+      throw error instanceof Refused ? new StageEnded("stage") : error;
+    });
+    this.#end(outcome);
   }
 
   /** Rejects with `Refused` unless a stage is open. */
