@@ -46,6 +46,9 @@ const ABORT = {
   early: "--detect-ineffective-gcs-near-heap-limit",
 };
 
+/** Under `--jitless`, which also takes WebAssembly away, switching a compiler on crashes V8. */
+const HAS_COMPILERS: boolean = "WebAssembly" in globalThis;
+
 /**
  * The lean settings are for a process that runs on every machine, where memory matters more than
  * peak throughput. V8 then collects the young generation when a tenth is used, so the rest is never
@@ -53,8 +56,7 @@ const ABORT = {
  * MiB.
  */
 const HAS_MAGLEV = Boolean(Reflect.get(process.config.variables, "v8_enable_maglev"));
-/** Under `--jitless`, which also takes WebAssembly away, switching a compiler on crashes V8. */
-const TURBOFAN = "WebAssembly" in globalThis ? "--turbofan" : "--no-turbofan";
+const TURBOFAN = HAS_COMPILERS ? "--turbofan" : "--no-turbofan";
 const SIZE = {
   lean: `--minor-gc-task-trigger=10 ${HAS_MAGLEV ? "--no-turbofan" : TURBOFAN}`,
   usual: `--minor-gc-task-trigger=80 ${TURBOFAN}`,
@@ -67,7 +69,7 @@ const SIZE = {
  * be read. So only the version that releases contain gets this setting, and not under `--jitless`.
  */
 const OPTIMIZE =
-  process.version.startsWith("v24.") && HAS_MAGLEV && "WebAssembly" in globalThis
+  process.version.startsWith("v24.") && HAS_MAGLEV && HAS_COMPILERS
     ? {
         late: "--invocation-count-for-turbofan=30000",
         early: "--invocation-count-for-turbofan=10000",
