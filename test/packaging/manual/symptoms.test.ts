@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { type ErrorName, errorNames, fail } from "../../../src/wire/proto/index.ts";
 import { ROOT } from "../../lib/binaries.ts";
+import { captures } from "../../lib/manual/captures.ts";
 
 /** Errors of the API that say nothing about the cluster: the request was wrong, or was given up. */
 const WRONG_REQUESTS: readonly ErrorName[] = [
@@ -76,9 +77,6 @@ const NO_WRITERS = [
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
-const matches = (text: string, pattern: RegExp): string[] =>
-  Array.from(text.matchAll(pattern), ([, found]) => found!);
-
 /** Each source file without its comments, and with the strings of a sum joined into one. */
 const sources = globSync("src/**/*.ts", { cwd: ROOT, exclude: NO_WRITERS }).map((path) =>
   read(path)
@@ -87,15 +85,16 @@ const sources = globSync("src/**/*.ts", { cwd: ROOT, exclude: NO_WRITERS }).map(
 );
 
 const alerts = globSync("deploy/prometheus/*.rules.yaml", { cwd: ROOT }).flatMap((path) =>
-  matches(read(path), /- alert: (\w+)/g),
+  captures(read(path), /- alert: (\w+)/g),
 );
 
 const apiErrors = new Set(errorNames.map((name) => fail(name).message));
 
 /** The page quotes a message in a heading, or in a paragraph that begins with "Related:". */
-const quoted = matches(read("docs/guides/symptoms.md"), /^(### .*|Related: .*(?:\n.+)*)/gm).flatMap(
-  (text) => matches(text, /`([^`]+)`/g),
-);
+const quoted = captures(
+  read("docs/guides/symptoms.md"),
+  /^(### .*|Related: .*(?:\n.+)*)/gm,
+).flatMap((text) => captures(text, /`([^`]+)`/g));
 
 function isWritten(message: string): boolean {
   if (apiErrors.has(message) || alerts.includes(message)) return true;
@@ -128,7 +127,9 @@ test("the page of symptoms has each alert", () => {
 });
 
 test("the page of symptoms has each fixed text that is logged as fatal or as an error", () => {
-  const logged = sources.flatMap((code) => matches(code, /logger\.(?:fatal|error)\(\s*"([^"]+)"/g));
+  const logged = sources.flatMap((code) =>
+    captures(code, /logger\.(?:fatal|error)\(\s*"([^"]+)"/g),
+  );
   const missing = new Set(logged.filter((message) => !isQuoted(message)));
   assert.deepEqual([...missing].toSorted(), SINGLE_FAILURES.toSorted());
 });

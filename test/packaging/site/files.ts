@@ -3,11 +3,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { addressOf, type Pages } from "../../../site/pages.ts";
 import { anchorsOf } from "../../../tools/links.ts";
+import { captures } from "../../lib/manual/captures.ts";
 
 const ORIGIN = "http://site.invalid";
-
-const valuesOf = (html: string, pattern: RegExp): string[] =>
-  [...html.matchAll(pattern)].map(([, value]) => value!);
 
 /** Each link leads to a file and an anchor, and the anchors of the headings are GitHub's. */
 export function checkFiles(dir: string, base: string, pages: Pages): string[] {
@@ -21,16 +19,16 @@ export function checkFiles(dir: string, base: string, pages: Pages): string[] {
     return hash !== "" && !htmls.get(file)?.includes(` id="${decodeURIComponent(hash.slice(1))}"`);
   };
   const problems = [...htmls].flatMap(([address, html]) =>
-    valuesOf(html, /<[a-z][^<>]{0,300} (?:href|src)="([^"]+)"/g)
+    captures(html, /<[a-z][^<>]{0,300} (?:href|src)="([^"]+)"/g)
       .filter((link) => isBroken(link, address))
       .map((link) => `${address}: the link ${link} is broken`),
   );
   for (const [address, html] of htmls) {
-    for (const source of valuesOf(html, /<[a-z][^<>]{0,300} src="((?:[a-z]+:)?\/\/[^"]+)"/g))
+    for (const source of captures(html, /<[a-z][^<>]{0,300} src="((?:[a-z]+:)?\/\/[^"]+)"/g))
       problems.push(`${address} loads ${source} from another host`);
   }
   for (const [page, markdown] of pages) {
-    const ours = valuesOf(htmls.get(addressOf(page))!, /<h\d id="([^"]*)"/g);
+    const ours = captures(htmls.get(addressOf(page))!, /<h\d id="([^"]*)"/g);
     const missing = [...anchorsOf(markdown)].filter((anchor) => !ours.includes(anchor));
     problems.push(...missing.map((anchor) => `${page}: GitHub's anchor #${anchor} is missing`));
   }
