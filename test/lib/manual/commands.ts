@@ -26,15 +26,20 @@ export type GuideSteps = <Name extends string>(
   names: readonly Name[],
 ) => Record<Name, GuideStep>;
 
+/** The steps of a piece of Markdown. Neither a command nor its output ends with a newline. */
+export function stepsIn(markdown: string): GuideStep[] {
+  const blocks = [...markdown.matchAll(/^```(sh|text)\n(.*?)\n```/gms)];
+  return blocks.flatMap(([, language, command = ""], i) => {
+    const [, nextLanguage, next = ""] = blocks[i + 1] ?? [];
+    return language === "sh" ? [{ command, output: nextLanguage === "text" ? next : "" }] : [];
+  });
+}
+
 export function guideSteps(page: string): GuideSteps {
   const sections = readFileSync(join(ROOT, page), "utf8").split(/^## |(?<![^])# /m);
   return <Name extends string>(heading: string, names: readonly Name[]) => {
     const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? "";
-    const blocks = [...section.matchAll(/^```(sh|text)\n(.*?)\n```/gms)];
-    const steps = blocks.flatMap(([, language, command], i) => {
-      const [, nextLanguage, next] = blocks[i + 1] ?? [];
-      return language === "sh" ? [{ command, output: nextLanguage === "text" ? next : "" }] : [];
-    });
+    const steps = stepsIn(section);
     assert.equal(steps.length, names.length, `the commands under "${heading}"`);
     return Object.fromEntries(names.map((name, i) => [name, steps[i]])) as Record<Name, GuideStep>;
   };

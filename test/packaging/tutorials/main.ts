@@ -8,11 +8,12 @@ import { basename, join } from "node:path";
 import { ctlProgram, needPeer, ROOT, serverProgram } from "../../lib/binaries.ts";
 import { runCommand, say, skip } from "../../lib/cluster/command.ts";
 import { condaProgram, needKubeApiServer } from "../../lib/conda.ts";
+import { type GuideStep, stepsIn } from "../../lib/manual/commands.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { needProgram } from "../../lib/system-programs.ts";
 import { sh } from "../package/reader.ts";
-import { blocksOf, hasNamespaces, quoted, runBlocks } from "../package/readme.ts";
-import { normalForm, type Step, stepsOf } from "./steps.ts";
+import { hasNamespaces, quoted, runBlocks } from "../package/readme.ts";
+import { normalForm } from "./masks.ts";
 
 const PAGES = join(ROOT, "docs/tutorials");
 const KUBECTL = { spec: "kubernetes-client=1.34.3", folder: "kubectl-1.34.3", program: "kubectl" };
@@ -32,7 +33,7 @@ const NEEDS: Readonly<Record<string, () => Record<string, string>>> = {
 };
 
 /** These lookups change nothing. A reader on a busy machine repeats one until the answer is there. */
-const LOOKUP = /^(dig|curl -s|quordctl service show) .*\n$/;
+const LOOKUP = /^(dig|curl -s|quordctl service show) .*$/;
 const LOOKUP_TRIES = 30;
 
 /** As in a terminal, a failed command does not end the shell. */
@@ -50,7 +51,7 @@ await runCommand("tutorials", async () => {
 
 async function typeTutorial(name: string): Promise<string[]> {
   const [folder, results] = [freshDir(), freshDir()];
-  const steps = stepsOf(blocksOf(join(PAGES, `${name}.md`)));
+  const steps = stepsIn(readFileSync(join(PAGES, `${name}.md`), "utf8"));
   const script = [
     `${PRELUDE}; PATH=${quoted(programsOf(name))}:$PATH`,
     ...steps.map((step, i) => recorded(step, join(results, `${i}`))),
@@ -59,12 +60,12 @@ async function typeTutorial(name: string): Promise<string[]> {
   await runBlocks(folder, script.map(sh));
 
   const read = (file: string): string => readFileSync(join(results, file), "utf8");
-  const problems = steps.flatMap(({ code, shown }, i) => {
+  const problems = steps.flatMap(({ command, output: shown }, i) => {
     const [printed, status] = [read(`${i}`), Number(read(`${i}.status`))];
     const isSame = normalForm(printed) === normalForm(shown);
     if (isSame && (status !== 0) === /^Error: /m.test(shown)) return [];
     return [
-      `${code}ended with status ${status}, and printed:\n${printed}The page shows:\n${shown}`,
+      `${command}\nended with status ${status}, and printed:\n${printed}The page shows:\n${shown}`,
     ];
   });
   for (const left of [readdirSync(folder).join(" "), read("jobs")])
@@ -74,11 +75,11 @@ async function typeTutorial(name: string): Promise<string[]> {
 }
 
 /** The commands of a step, with their output in `file` and their status beside that file. */
-function recorded({ code, shown }: Step, file: string): string {
-  const once = `{\n${code}} > ${quoted(file)} 2>&1; echo $? > ${quoted(`${file}.status`)}`;
-  if (!LOOKUP.test(code)) return once;
+function recorded({ command, output }: GuideStep, file: string): string {
+  const once = `{\n${command}\n} > ${quoted(file)} 2>&1; echo $? > ${quoted(`${file}.status`)}`;
+  if (!LOOKUP.test(command)) return once;
   const inAnyOrder = `sed 's/"revision":[0-9]*//' | sort`;
-  const expected = `"$(printf %s ${quoted(shown)} | ${inAnyOrder})"`;
+  const expected = `"$(printf %s ${quoted(output)} | ${inAnyOrder})"`;
   return `for _ in $(seq ${LOOKUP_TRIES}); do
     ${once}
     [ "$(cat ${quoted(file)} | ${inAnyOrder})" = ${expected} ] && break

@@ -1,18 +1,7 @@
-/** Turns a tutorial into steps, and compares what a step has printed with what the page shows. */
-import type { Block } from "../package/readme.ts";
-
-export interface Step {
-  readonly code: string;
-  /** The `text` block after the commands. Without such a block, the commands must print nothing. */
-  readonly shown: string;
-}
-
-export function stepsOf(blocks: readonly Block[]): Step[] {
-  return blocks.flatMap(({ language, code }, i) => {
-    const next = blocks[i + 1];
-    return language === "sh" ? [{ code, shown: next?.language === "text" ? next.code : "" }] : [];
-  });
-}
+/**
+ * Masks what varies in a tutorial's output. A tutorial starts from an empty folder, so its reader
+ * sees the page's names and counts. That is why these masks hide less than `assertShown` does.
+ */
 
 /** What differs from run to run. Revision 2 is kept, because the reader types that number. */
 const VARYING: readonly RegExp[] = [
