@@ -135,7 +135,7 @@ export const SUITES: Groups = {
     ["old-node", "package/old-node.ts", 1, "", "the libraries on Node.js 18 and 20"],
     ["deploy", "deploy/main.ts", 1, "micromamba, Debian, root", "chart, compose file, alerts"],
     ["windows", "systems/main.ts", 4, "Debian, root", "the package under Wine, or --native"],
-    ["release-check", "release/main.ts", 5, "Debian, root", "archive, package and image"],
+    ["release-check", "release/main.ts", 12, "Debian, root", "archive, package and image"],
     ["upgrade", "release/upgrade.ts", 3, "git, micromamba, Debian, root", "under Kubernetes"],
     ["publish", "publish/main.ts", 10, "micromamba, Debian, root", "upload to registries, install"],
     ["machine", "machine/main.ts", 25, "micromamba, Debian, root", "systemd, Docker and a kubelet"],

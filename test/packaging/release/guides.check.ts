@@ -2,16 +2,18 @@
  * Types the guides from docs/guides/cluster.md to recovery.md, in their order, on one cluster. Then
  * it empties the machines, and types the variant of cluster-by-hand.md. The test changes only what
  * a reader is told to change: a member's name, the cluster's id, a revision and an address. It
- * compares the output of recovery.md's steps with the page. repairs.check.ts types damage.md.
+ * compares the output of recovery.md's steps with the page. repairs*.check.ts type damage.md.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type GuideStep, guideCommands, guideSteps } from "../../lib/manual/commands.ts";
 import { eventually } from "../../lib/until.ts";
 import {
+  APPEND_PRINTED,
   bootSite,
   type Machine,
   MEMBERS,
+  replaceMember,
   runSteps,
   type Shell,
   type Steps,
@@ -242,15 +244,17 @@ const STEPS: Steps = {
 
   async "by hand: a member is replaced"() {
     await on("m3", LOSE_DISK);
-    await replace(BY_HAND.replace, "m3", MAJORITY.startEmpty.command);
+    await replaceMember(atWorkstation, BY_HAND.replace, () =>
+      on("m3", MAJORITY.startEmpty.command),
+    );
     await allServe("blue");
   },
 
   async "by hand: one member goes on alone, and gets a second one"() {
     await onAll(BY_HAND.list);
     await goOnWithThird(() => inRecovery("m3", BY_HAND.takeOver));
-    const append = "grep -o 'ETCD_.*' /mnt/printed >> /etc/default/quord";
-    await replace(BY_HAND.add, "m2", `${append}\n${MAJORITY.startEmpty.command}`);
+    const start = `${APPEND_PRINTED}\n${MAJORITY.startEmpty.command}`;
+    await replaceMember(atWorkstation, BY_HAND.add, () => on("m2", start));
     await serves("m2", "blue");
   },
 };
@@ -303,15 +307,6 @@ async function finishRestore(colour: string): Promise<void> {
   await follow("m1", AFTER.backUp);
   await backupHas(colour);
   await follow("m1", AFTER.check);
-}
-
-/** Runs `member replace`, and starts the member when the command has printed its settings. */
-async function replace(command: string, member: Machine, start: string): Promise<void> {
-  await atWorkstation("rm -f /mnt/printed");
-  await Promise.all([
-    atWorkstation(`${command} > /mnt/printed`),
-    prints("cat /mnt/printed", /CLUSTER_STATE=/).then(() => on(member, start)),
-  ]);
 }
 
 /** Repeats a script on the workstation until it prints what is expected. */

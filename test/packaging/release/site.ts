@@ -4,6 +4,7 @@ import type { TestContext } from "node:test";
 import { run, writeTree } from "../../../tools/release/system.ts";
 import type { GuideStep } from "../../lib/manual/commands.ts";
 import { assertShown } from "../../lib/manual/output.ts";
+import { eventually } from "../../lib/until.ts";
 import { type Box, RELEASE } from "./box.ts";
 import { boot, makeGroup, shellOn, UNITS } from "./systemd.ts";
 
@@ -17,7 +18,7 @@ export type Machine = (typeof MACHINES)[number];
 /** Runs a script in root's home on a machine. See `shellOn`. */
 export type Shell = (machine: Machine, script: string) => Promise<string>;
 
-const addressOf = (machine: Machine): string => `192.0.2.${MACHINES.indexOf(machine) + 1}`;
+export const addressOf = (machine: Machine): string => `192.0.2.${MACHINES.indexOf(machine) + 1}`;
 const HOSTS = MACHINES.map((machine) => `${addressOf(machine)} ${machine}.example`).join("\n");
 
 /** Each member's home is a folder of the workstation's home, so `cp` can take scp's arguments. */
@@ -87,6 +88,22 @@ export async function typeStep(
   const quoted = `${prelude}\n${command}`.replaceAll("'", "'\\''");
   const bytes = await on(machine, `script -qec '${quoted}' /dev/null`);
   assertShown(Buffer.from(bytes, "latin1").toString(), output);
+}
+
+/** Gives a member the settings that `replaceMember` has printed. */
+export const APPEND_PRINTED = "grep -o 'ETCD_.*' /mnt/printed >> /etc/default/quord";
+
+/** Types a `member replace`, and starts the member when the command has printed its settings. */
+export async function replaceMember(
+  type: (script: string) => Promise<string>,
+  command: string,
+  start: () => Promise<unknown>,
+): Promise<void> {
+  await type("rm -f /mnt/printed");
+  await Promise.all([
+    type(`${command} > /mnt/printed`),
+    eventually(() => type("grep CLUSTER_STATE= /mnt/printed")).then(start),
+  ]);
 }
 
 /** Steps by their claims. */
