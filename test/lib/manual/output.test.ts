@@ -7,6 +7,7 @@ test("ids, numbers, times, sizes, members and white space may differ from the pa
     ["cluster cf37cb9a5727cf7 begins", "cluster 2b53ab12070ea772 begins"],
     ["code 12345678", "code ef4f64f5"],
     ["up to 2027-01-05 09:25:46.913, revision 4", "up to 2026-03-01 10:05:00.000, revision 1041"],
+    ["Revision 3000385103: 0 added", "Revision 14: 0 added"],
     ["takes 1.2 MB, took 1.5s", "takes 16 kB, took 62.6ms"],
     ["m3.example:2379  ok\r\n", "m1.example:2379 ok"],
     ["", ""],

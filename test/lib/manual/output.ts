@@ -6,8 +6,9 @@ const VARYING = new RegExp(
   [
     // Members are listed in the order of their random ids, and any of them can be the leader.
     /\bm\d\b/,
-    // Ids, hashes and codes.
-    /\b[\da-f]{6,16}\b/,
+    // Ids, hashes and codes. A long number matches here too, so they take the punctuation after
+    // them as shorter numbers do.
+    /\b[\da-f]{6,16}\b(?:[.:,](?!\d))?/,
     // Counts such as "3 of 3" and "1 added", and ports.
     /(?<fixed>\b\d of \d\b|\b\d{1,5} (?:added|changed|deleted)\b|(?<=[a-z]):\d{4}\b)/,
     // Other numbers, dates and times, with the unit of a size or a duration.
