@@ -125,6 +125,7 @@ const STEPS: Steps = {
     await atFirst(DIVERGED.import.command);
     await check(DIVERGED.checkAll);
     assert.equal(await atFirst("quordctl get /app/size"), "/app/size\nlarge");
+    await atFirst("quordctl del /app/size");
   },
 
   async "a dispute among three members is ended"() {
