@@ -13,7 +13,13 @@ export {
 } from "./guarded-txn.ts";
 export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
-export { type CopiedPair, PrefixCopy, type TextPair, textPairOf } from "./prefix-copy.ts";
+export {
+  type CopiedPair,
+  type FurtherKeys,
+  PrefixCopy,
+  type TextPair,
+  textPairOf,
+} from "./prefix-copy.ts";
 export { type Copy, RangeFollower } from "./range-follower.ts";
 export { decodeEndpoint, encodeEndpoint, Registration } from "./registration.ts";
 export { overlap, rangeOfSelection, type Selection } from "./selection.ts";

@@ -1,6 +1,6 @@
 import { bytesToAnyText, bytesToKey, SerialQueue } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import { api, CODE } from "../../wire/proto/index.ts";
+import { api, CODE, type Init } from "../../wire/proto/index.ts";
 import {
   type CallContext,
   type Client,
@@ -15,7 +15,7 @@ import { covers, rangeOfSelection, type Selection } from "./selection.ts";
 const PAGE_SIZE = 500;
 /** The timeout of one read. */
 const READ_MS = 5_000;
-/** In a copy of several prefixes, the pause after all of them were read again for a change. */
+/** In a copy of several prefixes, the pause after they were read again for a change. */
 const READ_PAUSE_MS = 100;
 
 /** A key and its value, decoded once for all readers. */
@@ -34,21 +34,43 @@ export function textPairOf({ key, value }: Pick<api.KeyValue, "key" | "value">):
 export type CopiedPair = TextPair & Pick<api.KeyValue, "modRevision">;
 
 /**
+ * Names further keys to copy, given the pairs of the fixed selections. A further key is read at the
+ * same revision as those pairs, and is read and watched only while it is named.
+ */
+export type FurtherKeys = (under: (selection: Selection) => CopiedPair[]) => string[];
+
+/** The pairs of one selection, by their `key`. */
+type Pairs = Map<string, CopiedPair>;
+
+/** The state of one pass over all selections. */
+interface Listing {
+  /** 0 until the first answer has chosen it. */
+  revision: number;
+  /** The earlier pairs that may be kept if they have not changed. */
+  readonly earlier: ReadonlyMap<Selection, Pairs>;
+  readonly pairs: Map<Selection, Pairs>;
+  readonly refusals: Map<Selection, Error>;
+}
+
+/**
  * A watched copy of some prefixes and single keys. It always shows the state of one revision. Each
  * prefix has its own watch, and two watches get the parts of one transaction at different times. So
- * with several prefixes, events are not applied: a change makes the copy read all prefixes again.
+ * with several prefixes, events are not applied: a change makes the copy ask for all prefixes at one
+ * revision, and read those again that have changed. After a broken stream, it reads all of them.
  * A prefix that the user may not read fails by itself, and the others are still followed.
  */
 export class PrefixCopy {
   readonly #client: Client;
   readonly #signal: AbortSignal;
   readonly #onChange: () => void;
-  /** The selections that lie within no other. */
-  readonly #outer: readonly Selection[];
-  readonly #followers: ReadonlyMap<Selection, RangeFollower>;
+  /** The given selections that lie within no other. */
+  readonly #fixed: readonly Selection[];
+  readonly #furtherKeys: FurtherKeys | undefined;
+  /** For the fixed selections, and for the further keys outside them. */
+  readonly #followers = new Map<Selection, { restart(): void; stop(): void }>();
   readonly #stale: Set<Selection>;
   #failures = new Map<Selection, Error>();
-  #pairs = new Map<string, CopiedPair>();
+  #pairs = new Map<Selection, Pairs>();
   #listedRevision = 0;
   /** How many reads have begun, and which of them has given the pairs. */
   #listsBegun = 0;
@@ -66,15 +88,16 @@ export class PrefixCopy {
     all: readonly Selection[],
     signal: AbortSignal,
     onChange: () => void,
+    furtherKeys?: FurtherKeys,
   ) {
     [this.#client, this.#signal, this.#onChange] = [client, signal, onChange];
+    this.#furtherKeys = furtherKeys;
     // Of equal selections, the first one counts.
     const isInner = (one: Selection, at: number): boolean =>
       all.some((it, i) => covers(it, one) && (i < at || !covers(one, it)));
-    this.#outer = all.filter((one, at) => !isInner(one, at));
-    this.#stale = new Set(this.#outer);
-    this.#followers = new Map(this.#outer.map((one) => [one, this.#followerOf(one)]));
-    for (const follower of this.#followers.values()) void follower.run();
+    this.#fixed = all.filter((one, at) => !isInner(one, at));
+    this.#stale = new Set(this.#fixed);
+    this.#followOnly(this.#fixed);
   }
 
   /**
@@ -87,37 +110,55 @@ export class PrefixCopy {
 
   /** True before the first read of a selection, and while the cluster is unreachable. */
   isStale(selection: Selection): boolean {
-    return this.#stale.has(this.#outerOf(selection));
+    const outer = this.#outerOf(selection);
+    return outer === undefined || this.#stale.has(outer);
   }
 
   /** Why the last attempt to read a selection has failed. */
   failureOf(selection: Selection): Error | undefined {
-    return this.#failures.get(this.#outerOf(selection));
+    const outer = this.#outerOf(selection);
+    return outer && this.#failures.get(outer);
   }
 
   /** The pairs of a selection, in no order. Later changes do not affect the returned array. */
-  under({ prefix, isExact }: Selection): CopiedPair[] {
-    const has = ({ name }: TextPair): boolean =>
-      isExact ? name === prefix : name.startsWith(prefix);
-    return [...this.#pairs.values()].filter(has);
+  under(selection: Selection): CopiedPair[] {
+    return pairsUnder(this.#pairs, selection);
   }
 
-  #outerOf(selection: Selection): Selection {
-    return this.#outer.find((outer) => covers(outer, selection))!;
+  #outerOf(selection: Selection): Selection | undefined {
+    return [...this.#followers.keys()].find((outer) => covers(outer, selection));
   }
 
-  #followerOf(own: Selection): RangeFollower {
+  #followOnly(wanted: readonly Selection[]): void {
+    for (const [one, follower] of this.#followers) {
+      if (wanted.includes(one)) continue;
+      follower.stop();
+      this.#followers.delete(one);
+    }
+    for (const one of wanted) {
+      if (this.#followers.has(one)) continue;
+      const dropped = new AbortController();
+      const follower = this.#followerOf(one, dropped.signal);
+      this.#followers.set(one, { restart: () => follower.restart(), stop: () => dropped.abort() });
+      void follower.run();
+    }
+  }
+
+  #followerOf(own: Selection, dropped: AbortSignal): RangeFollower {
     return new RangeFollower(this.#client, rangeOfSelection(own), {
-      signal: this.#signal,
+      signal: AbortSignal.any([this.#signal, dropped]),
       limits: () => this.#limits(),
       list: () => {
         // After a new connection, all followers ask at once. One later read serves them all.
         const begun = this.#listsBegun;
         const isListed = (): boolean => this.#listedBy > begun && !this.#failures.has(own);
-        return this.#queue.run(async () => (isListed() ? this.#listedRevision : this.#list(own)));
+        return this.#queue.run(async () =>
+          isListed() ? this.#listedRevision : this.#list({ own }),
+        );
       },
-      apply: (events) => this.#queue.run(() => this.#apply(events)),
+      apply: (events) => this.#queue.run(() => this.#apply(own, events)),
       onStale: () => {
+        if (dropped.aborted) return;
         this.#stale.add(own);
         // The pairs do not rely on the stream of a selection that is refused.
         if (!this.#failures.has(own)) this.#streams.abort();
@@ -134,50 +175,94 @@ export class PrefixCopy {
     return { signal: this.#signal, deadline: Deadline.in(READ_MS), requireLeader: true };
   }
 
-  /** Reads all selections at one revision. A refusal rejects only if it is that of `own`. */
-  async #list(own?: Selection): Promise<number> {
-    const pairs = new Map<string, CopiedPair>();
-    const refusals = new Map<Selection, Error>();
+  /**
+   * Brings all selections to one revision. A refusal rejects only if it is that of `own`. Of
+   * `changed`, it is known that the earlier pairs are out of date.
+   */
+  async #list(why: { readonly own?: Selection; readonly changed?: Selection }): Promise<number> {
     const number = ++this.#listsBegun;
-    let revision = 0;
-    for (const one of this.#outer) {
-      const pages = pagesOf(rangeOfSelection(one), { pageSize: PAGE_SIZE }, async (rest) => {
-        const page = await this.#client.call(kv.range, { ...rest, revision }, this.#limits());
-        revision ||= page.header.revision;
-        return page;
-      });
-      try {
-        for await (const page of pages) for (const it of page.map(copyOf)) pairs.set(it.key, it);
-      } catch (error) {
-        const isRefused = error instanceof StatusError && error.code === CODE.permissionDenied;
-        if (!isRefused || one === own) throw error;
-        refusals.set(one, error);
-        // A watch outlives the right to read, so its follower would not notice that right's return.
-        this.#followers.get(one)!.restart();
-      }
-    }
+    const { sameHistory } = this;
+    const earlier = new Map(sameHistory.aborted ? [] : this.#pairs);
+    if (why.changed) earlier.delete(why.changed);
+    const listing: Listing = { revision: 0, earlier, pairs: new Map(), refusals: new Map() };
+    for (const one of this.#fixed) await this.#add(listing, one, why.own);
+    const further = this.#furtherOf(listing);
+    for (const one of further) await this.#add(listing, one, why.own);
+    // The stream may have ended for a restore, after which equal revisions prove nothing.
+    if (earlier.size > 0 && sameHistory.aborted) return this.#list(why);
+    const { revision, pairs, refusals } = listing;
     [this.#pairs, this.#listedRevision, this.#failures] = [pairs, revision, refusals];
     this.#listedBy = number;
     this.#stale.clear();
-    if (refusals.size === this.#outer.length) this.#streams.abort();
+    this.#followOnly([...this.#fixed, ...further]);
+    if (pairs.size === 0) this.#streams.abort();
     else if (this.#streams.signal.aborted) this.#streams = new AbortController();
     this.#onChange();
     return revision;
   }
 
-  async #apply(events: readonly api.Event[]): Promise<void> {
-    if (this.#outer.length === 1) {
+  /** A key that is followed already keeps its object, by which its pairs and its watch are found. */
+  #furtherOf({ pairs }: Listing): Selection[] {
+    const names = new Set(this.#furtherKeys?.((selection) => pairsUnder(pairs, selection)));
+    return Array.from(names, (prefix): Selection => ({ prefix, isExact: true }))
+      .map((one) => this.#outerOf(one) ?? one)
+      .filter((one) => !this.#fixed.includes(one));
+  }
+
+  async #add(listing: Listing, one: Selection, own: Selection | undefined): Promise<void> {
+    try {
+      listing.pairs.set(one, await this.#read(listing, one));
+    } catch (error) {
+      const isRefused = error instanceof StatusError && error.code === CODE.permissionDenied;
+      if (!isRefused || one === own) throw error;
+      listing.refusals.set(one, error);
+      // A watch outlives the right to read, so its follower would not notice that right's return.
+      this.#followers.get(one)?.restart();
+    }
+  }
+
+  async #read(listing: Listing, one: Selection): Promise<Pairs> {
+    const read = async (request: Init<api.RangeRequest>): Promise<api.RangeResponse> => {
+      const { revision } = listing;
+      const page = await this.#client.call(kv.range, { ...request, revision }, this.#limits());
+      listing.revision ||= page.header.revision;
+      return page;
+    };
+    const [range, earlier] = [rangeOfSelection(one), listing.earlier.get(one)];
+    if (earlier !== undefined && earlier.size > 0) {
+      // If no key is newer and they are as many, none was written or deleted. `count` ignores filters.
+      const newer = { minModRevision: this.#listedRevision + 1, keysOnly: true, limit: 1 };
+      const { kvs, count } = await read({ ...range, ...newer });
+      if (kvs.length === 0 && count === earlier.size) return earlier;
+    }
+    const pairs: Pairs = new Map();
+    for await (const page of pagesOf(range, { pageSize: PAGE_SIZE }, read))
+      for (const it of page.map(copyOf)) pairs.set(it.key, it);
+    return pairs;
+  }
+
+  async #apply(own: Selection, events: readonly api.Event[]): Promise<void> {
+    if (this.#fixed.length === 1 && this.#furtherKeys === undefined) {
+      const pairs = this.#pairs.get(own)!;
       for (const { type, kv: stored } of events) {
         const pair = copyOf(stored);
-        if (type === api.EVENT_TYPE.DELETE) this.#pairs.delete(pair.key);
-        else this.#pairs.set(pair.key, pair);
+        if (type === api.EVENT_TYPE.DELETE) pairs.delete(pair.key);
+        else pairs.set(pair.key, pair);
       }
       this.#onChange();
     } else if (events.at(-1)!.kv.modRevision > this.#listedRevision) {
-      await this.#list();
+      await this.#list({ changed: own });
       await sleep(READ_PAUSE_MS, this.#signal);
     }
   }
+}
+
+function pairsUnder(all: ReadonlyMap<Selection, Pairs>, selection: Selection): CopiedPair[] {
+  const { prefix, isExact } = selection;
+  const has = ({ name }: TextPair): boolean =>
+    isExact ? name === prefix : name.startsWith(prefix);
+  const [, pairs] = [...all].find(([outer]) => covers(outer, selection)) ?? [];
+  return [...(pairs?.values() ?? [])].filter(has);
 }
 
 function copyOf(stored: api.KeyValue): CopiedPair {
