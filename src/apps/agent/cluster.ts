@@ -35,6 +35,7 @@ interface ClusterOptions {
 export class Cluster {
   readonly client: Client;
   readonly seen: SeenClusters;
+  readonly machine: string;
   readonly #options: ClusterOptions;
   #settings: ClusterSettings;
   #tls: Reloaded<ClientTls> | undefined;
@@ -46,6 +47,7 @@ export class Cluster {
 
   constructor(settings: ClusterSettings, options: ClusterOptions) {
     this.#options = options;
+    this.machine = options.machine;
     this.#settings = settings;
     this.#tls = settings.tls && followTls(settings.tls);
     const { stateDir, logger } = options;

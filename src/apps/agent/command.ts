@@ -44,6 +44,18 @@ A small file:
 An HTTP check passes on 2xx, or on those of status: [2xx, 401]. With
 follow-redirects: true it follows redirects on the same host.
 
+A file that is a copy of a key can take part in quordctl deploy:
+
+  templates:
+    - key: shop/application.yaml
+      target: /etc/shop/application.yaml
+      reload: [systemctl, restart, shop]
+      stages: true
+      healthy: {http: ":8080/health", within: 60s}
+
+With stages, the machine uses a staged file while the stage names it. With
+healthy, a changed file counts as current only when that check passes.
+
 SIGHUP makes the agent read the file again. docs/reference/agent.md has all keys.`,
   example: "quord agent --config agent.yaml",
   flags: {

@@ -1,5 +1,6 @@
 import type { Logger } from "../../common/observe/index.ts";
 import { Group, type Shared, TargetError } from "./group.ts";
+import { withoutSecrets } from "./files.ts";
 import { groupsOf } from "./grouping.ts";
 import type { Reading } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
@@ -13,31 +14,38 @@ export type Outcome =
 
 export type Readings = ReadonlyMap<LoadedTemplate, Reading>;
 
+interface UpdateOptions {
+  readonly isDryRun?: boolean;
+  /** Called before a group's new files are checked and put in place. */
+  readonly onReplace?: (changes: readonly Change[]) => void;
+}
+
 /**
  * The templates with one `reload`. They are written in one pass and then reloaded once, but each of
  * their groups succeeds or fails by itself. One call runs at a time.
  */
 export class Batch {
   readonly groups: readonly Group[];
+  readonly #secrets: Shared["secrets"] = new Map();
 
   /** Aborting `signal` kills a running `check` or `reload` command. */
   constructor(members: readonly LoadedTemplate[], logger: Logger, signal?: AbortSignal) {
-    const shared: Shared = { secrets: new Map(), logger, signal };
+    const shared: Shared = { secrets: this.#secrets, logger, signal };
     this.groups = groupsOf(members).map((group) => new Group(group, shared));
   }
 
   /** Brings each group up to date, or in a dry run only finds its changes. Never rejects. */
-  async update(readings: Readings, { isDryRun = false } = {}): Promise<Map<Group, Outcome>> {
+  async update(readings: Readings, how: UpdateOptions): Promise<Map<Group, Outcome>> {
     const outcomes = new Map<Group, Outcome>();
     // A set's loop also visits what is added during it.
     const left = new Set(this.groups);
     for (const group of left) {
       left.delete(group);
-      const outcome = await update(group, readings, { isDryRun }).catch(
+      const outcome = await update(group, readings, how).catch(
         (error: TargetError): Outcome => ({ kind: "failed", error }),
       );
       outcomes.set(group, outcome);
-      if (isDryRun || outcome.kind !== "done" || outcome.changes.length === 0) continue;
+      if (how.isDryRun || outcome.kind !== "done" || outcome.changes.length === 0) continue;
       // A check may read the files of another group, so it gets another try when those change.
       for (const [other, { kind }] of outcomes) if (kind === "failed") left.add(other);
     }
@@ -60,12 +68,17 @@ export class Batch {
     return true;
   }
 
+  /** Masks the secrets of the templates' `files` in the output of a command. */
+  masked(output: string): string {
+    return withoutSecrets(output, [...this.#secrets.values()].flat());
+  }
+
   groupOf(loaded: LoadedTemplate): Group {
     return this.groups.find(({ members }) => members.includes(loaded))!;
   }
 }
 
-async function update(group: Group, all: Readings, how: { isDryRun: boolean }): Promise<Outcome> {
+async function update(group: Group, all: Readings, how: UpdateOptions): Promise<Outcome> {
   if (!how.isDryRun) await group.recover();
   const readings = group.members.map((loaded) => all.get(loaded)!);
   for (const [i, reading] of readings.entries()) {
@@ -75,6 +88,9 @@ async function update(group: Group, all: Readings, how: { isDryRun: boolean }): 
   }
   if (readings.some(({ kind }) => kind === "waiting")) return { kind: "waiting" };
   const changes = await group.changesFor(readings);
-  if (changes.length > 0 && !how.isDryRun) await group.replace(changes);
+  if (changes.length > 0 && !how.isDryRun) {
+    how.onReplace?.(changes);
+    await group.replace(changes);
+  }
   return { kind: "done", changes };
 }

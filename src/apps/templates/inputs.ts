@@ -1,13 +1,20 @@
 import { type Client, isTransient, StatusError } from "../../client/core/index.ts";
 import type { CatalogView } from "../../client/directory/index.ts";
-import { PrefixCopy } from "../../client/recipes/index.ts";
-import { type KeysState, type Reporter, stateOf } from "../../client/rollouts/index.ts";
+import { type FurtherKeys, PrefixCopy } from "../../client/recipes/index.ts";
+import {
+  type Assignment,
+  type FileReport,
+  type Reporter,
+  stateOf,
+} from "../../client/rollouts/index.ts";
 import { quoteText } from "../../common/base/index.ts";
 import { rawEnv } from "../../common/command-line/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
 import { followFiles, type Texts } from "./files.ts";
 import { LastLists, type Lists } from "./last-lists.ts";
 import { ALL_SERVICES } from "./mistakes.ts";
 import { prefixesOf, type TemplateOptions } from "./options.ts";
+import { StagedKey } from "./staged-key.ts";
 import type { Listed, Mounted, Snapshot } from "./variables.ts";
 
 const NOT_EMPTIED =
@@ -15,6 +22,8 @@ const NOT_EMPTIED =
 
 export interface Sources {
   readonly client: Client;
+  /** The name by which a stage means this machine. */
+  readonly machine: string;
   /** Called only for templates that use services, so others need no right to read the directory. */
   catalog(): CatalogView;
   /** Called only for templates with `report`. */
@@ -23,16 +32,18 @@ export interface Sources {
 
 /** Which keys a reading has, as a report tells it. */
 export interface ReadKeys {
-  readonly states: readonly KeysState[];
+  /** They have no numbers if the reading has a staged file instead of the key. */
+  readonly states: FileReport["keys"];
   /** See `PrefixCopy`. */
   readonly sameHistory: AbortSignal;
 }
 
 /**
  * The result of reading a template's inputs. `cause` says what is missing. For `ready` and `short`,
- * it names the services that have too few instances.
+ * it names the services that have too few instances. `assignment` is what a stage asks of this
+ * machine, if the keys could be read.
  */
-export type Reading =
+export type Reading = { readonly assignment?: Assignment | undefined } & (
   | {
       readonly kind: "ready";
       readonly snapshot: Snapshot;
@@ -44,7 +55,8 @@ export type Reading =
   /** Keys or files cannot be read, or there are too few keys, or instances for a named group. */
   | { readonly kind: "lacking"; readonly cause: string; readonly isOutage?: boolean }
   /** This file waits for more instances. The other files of its group may still be written. */
-  | { readonly kind: "short"; readonly cause: string | undefined };
+  | { readonly kind: "short"; readonly cause: string | undefined }
+);
 
 /**
  * The inputs of templates with one `reload`. If read without an `await` between them, all
@@ -53,18 +65,33 @@ export type Reading =
 export function inputsOf(
   all: readonly TemplateOptions[],
   from: Sources,
-  signal: AbortSignal,
+  { signal, logger }: Pick<Shared, "signal" | "logger">,
   onChange: () => void,
 ): Inputs[] {
-  const keys = new PrefixCopy(from.client, all.flatMap(prefixesOf), signal, onChange);
-  return all.map((options) => new Inputs(options, { from, keys, signal }, onChange));
+  const stages = all.map((it) => (it.stages ? new StagedKey(it.key!, from.machine) : undefined));
+  const staged = stages.filter((one) => one !== undefined);
+  const selections = [...all.flatMap(prefixesOf), ...staged.map(({ record }) => record)];
+  const further: FurtherKeys | undefined =
+    staged.length === 0 ? undefined : (under) => staged.flatMap((one) => one.furtherKeys(under));
+  const keys = new PrefixCopy(from.client, selections, signal, onChange, further);
+  const shared = { from, keys, signal, logger };
+  return all.map((options, i) => new Inputs(options, stages[i], shared, onChange));
 }
 
 /** What the templates of one batch have in common. */
-type Shared = { readonly from: Sources; readonly keys: PrefixCopy; readonly signal: AbortSignal };
+interface Shared {
+  readonly from: Sources;
+  readonly keys: PrefixCopy;
+  readonly signal: AbortSignal;
+  readonly logger: Logger;
+}
 
 /** The inputs of one template. `read` decides whether they suffice to render the file. */
 export class Inputs {
+  /** Why the stage may not be read, as of the last `read` that has got the keys. */
+  stageRefusal: string | undefined;
+  readonly #stage: StagedKey | undefined;
+  readonly #logger: Logger;
   readonly #options: TemplateOptions;
   readonly #keys: PrefixCopy;
   readonly #onChange: () => void;
@@ -73,7 +100,13 @@ export class Inputs {
   #catalog: CatalogView | undefined;
   #last: LastLists | undefined;
 
-  constructor(options: TemplateOptions, { from, keys, signal }: Shared, onChange: () => void) {
+  constructor(
+    options: TemplateOptions,
+    stage: StagedKey | undefined,
+    { from, keys, signal, logger }: Shared,
+    onChange: () => void,
+  ) {
+    [this.#stage, this.#logger] = [stage, logger];
     [this.#options, this.#keys, this.#onChange] = [options, keys, onChange];
     const { files, services = [] } = options;
     if (files) void followFiles(files, signal, (state) => ((this.#files = state), onChange()));
@@ -96,7 +129,8 @@ export class Inputs {
     const { target, env: names, vars, minKeys = 1 } = this.#options;
     const [prefixes, copy, files] = [prefixesOf(this.#options), this.#keys, this.#files];
     if (mayHold && this.#catalog) this.#last ??= new LastLists(target, this.#onChange);
-    for (const one of prefixes) {
+    const needed = [...prefixes, ...(this.#stage?.needs(copy) ?? [])];
+    for (const one of needed) {
       const failure = copy.failureOf(one);
       if (failure === undefined) continue;
       const what = `${one.isExact ? "the key" : "the keys under"} ${quoteText(one.prefix)}`;
@@ -106,9 +140,12 @@ export class Inputs {
     if (typeof files === "string") return { kind: "lacking", cause: files };
     const isLoading = (this.#options.files && !files) || (this.#last && !this.#last.lists);
     // A stale catalog comes from a cache file, which may be older than the existing target file.
-    const isStale = this.#catalog?.isStale || prefixes.some((one) => copy.isStale(one));
+    const isStale = this.#catalog?.isStale || needed.some((one) => copy.isStale(one));
     if (isLoading || isStale) return { kind: "waiting" };
-    const keys = prefixes.map((it) => Object.assign(it, { pairs: copy.under(it) }));
+    this.#noteRefusal();
+    const { assignment, file, problem } = this.#stage?.choose(copy) ?? {};
+    if (problem !== undefined) return { kind: "lacking", cause: problem, assignment };
+    const keys = prefixes.map((it) => Object.assign(it, { pairs: file ? [file] : copy.under(it) }));
     if (keys[0]?.isExact && keys[0].pairs.length === 0)
       return { kind: "lacking", cause: `the key ${namesOf(keys)} does not exist` };
     for (const merged of Map.groupBy(keys, ({ folder }) => folder).values()) {
@@ -125,8 +162,18 @@ export class Inputs {
     );
     const env = names && (Object.fromEntries(set) as Texts);
     const snapshot = { keys, services, local: { env, vars, files } };
-    const states = keys.map((one) => stateOf(one, one.pairs));
-    return { kind: "ready", snapshot, keys: { states, sameHistory: copy.sameHistory }, cause };
+    const states = file ? prefixesOf(this.#options) : keys.map((one) => stateOf(one, one.pairs));
+    const { sameHistory } = copy;
+    return { kind: "ready", snapshot, keys: { states, sameHistory }, cause, assignment };
+  }
+
+  #noteRefusal(): void {
+    const error = this.#stage?.isRefused(this.#keys) ? this.#stage.refusal : undefined;
+    if (error === this.stageRefusal) return;
+    const { target } = this.#options;
+    if (error === undefined) this.#logger.info("the file takes stages again", { target });
+    else this.#logger.warn("the file takes no stages", { target, error });
+    this.stageRefusal = error;
   }
 
   /** The lists of instances to render. If the result has no `services`, the file must wait. */

@@ -46,11 +46,11 @@ export async function renderOnce(
   from: Sources,
   options: OnceOptions,
 ): Promise<void> {
-  const { isDryRun = false, skipsReload = false, signal, stdout } = options;
+  const { isDryRun = false, skipsReload = false, signal, stdout, logger } = options;
   const reading = new AbortController();
   const all = members.map((loaded) => loaded.options);
-  const inputs = inputsOf(all, from, reading.signal, () => {});
-  const batch = new Batch(members, options.logger, signal);
+  const inputs = inputsOf(all, from, { signal: reading.signal, logger }, () => {});
+  const batch = new Batch(members, logger, signal);
   const readings = await whenReady(members, inputs, options).finally(() => reading.abort());
   const outcomes = [...(await batch.update(readings, { isDryRun })).values()];
   const errors: TargetError[] = [];

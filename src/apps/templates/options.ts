@@ -4,6 +4,7 @@ import { selectionProblem } from "../../client/rollouts/index.ts";
 import { anyTextToBytes, errnoText } from "../../common/base/index.ts";
 import { isSameFile, type Owner, ownerOf } from "../../common/files/index.ts";
 import type { Texts } from "./files.ts";
+import type { HealthCheck } from "./health.ts";
 import { ALL_SERVICES } from "./mistakes.ts";
 import { Template } from "./template.ts";
 import type { Mounted } from "./variables.ts";
@@ -55,6 +56,8 @@ export interface TemplateOptions {
   readonly delayMs?: number | undefined;
   /** Whether to store a report of which keys are in force. It needs `key` or `prefix`. */
   readonly report?: boolean | undefined;
+  /** Whether a stage may give this machine another file than the key's. It implies `report`. */
+  readonly stages?: boolean | undefined;
   /** The working directory of `check` and `reload`. Default: that of this process. */
   readonly cwd?: string | undefined;
 }
@@ -64,6 +67,8 @@ export interface LoadedTemplate {
   readonly options: TemplateOptions;
   readonly template: Pick<Template, "text" | "warnings" | "error" | "render">;
   readonly owner: Owner;
+  /** Must pass before the file counts as in force. `--once` does not run it. */
+  readonly healthy?: HealthCheck | undefined;
 }
 
 /** Stands for the template of a file that has a `key`. */
@@ -78,7 +83,9 @@ const COPY: LoadedTemplate["template"] = {
  * Reads and parses a template, and checks its options. Needs no cluster. Throws an error for the
  * user. An error in the template's text begins with `FILE:LINE:COLUMN: `.
  */
-export function loadTemplate(options: TemplateOptions): LoadedTemplate {
+export function loadTemplate(given: TemplateOptions): LoadedTemplate {
+  if (given.stages) checkStages(given);
+  const options = given.stages ? { ...given, report: true } : given;
   const { source, target, check, files, services, mode = files && 0o600, owner = "" } = options;
   if (source && isSameFile(source, target))
     throw new Error("the target would replace the template");
@@ -95,6 +102,11 @@ export function loadTemplate(options: TemplateOptions): LoadedTemplate {
   const isOpen = services?.includes(ALL_SERVICES) ?? true;
   const followed = isOpen ? [...new Set([...(services ?? []), ...template.services])] : services;
   return { options: { ...options, services: followed, mode }, template, owner: ownerOf(owner) };
+}
+
+function checkStages({ key, report }: TemplateOptions): void {
+  if (key === undefined) throw new Error("stages needs key, since a stage holds one key's file");
+  if (report === false) throw new Error("stages needs the reports: remove report: false");
 }
 
 function checkReport(options: TemplateOptions): void {

@@ -1,63 +1,152 @@
-import type { Reporter } from "../../client/rollouts/index.ts";
+import { isDeepStrictEqual } from "node:util";
+import type { Assignment, FileReport, Reporter } from "../../client/rollouts/index.ts";
 import type { Outcome, Readings } from "./batch.ts";
 import type { Group, TargetError } from "./group.ts";
+import type { HealthState } from "./health.ts";
 import type { ReadKeys, Sources } from "./inputs.ts";
 import { type LoadedTemplate, prefixesOf } from "./options.ts";
+import type { Change } from "./target.ts";
+
+/** What is known about a file apart from its writes and reloads. */
+export interface Condition {
+  /** Undefined for a file without `stages`. */
+  readonly takesStages: boolean | undefined;
+  /** Undefined for a file without `healthy`. */
+  readonly health: HealthState | undefined;
+  /** A failure that holds whichever keys the file has. */
+  readonly conflict: string | undefined;
+}
+
+/** The keys of a file, and the assignment for which they were chosen. */
+type Version = ReadKeys & { readonly assignment: Assignment | undefined };
 
 /** How far the keys of one file have come. */
 interface Progress {
-  /** The keys that the file on the disk was made from, and those at the last reload. */
-  written?: ReadKeys;
-  inForce?: ReadKeys | undefined;
-  failure?: string | undefined;
+  /** What the file on the disk was made from, and what it was made from at the last reload. */
+  written?: Version;
+  inForce?: Version | undefined;
+  /** Why the last attempt to write has failed, and the assignment of that attempt. */
+  failure?: { readonly reason: string; readonly assignment: Assignment | undefined } | undefined;
+  /** Whether the file was replaced after the last attempt to reload. */
+  isRewritten?: boolean;
+  /** True during a change to or from a staged file, until its write fails or its reload is tried. */
+  isSwitching?: boolean;
 }
 
 /** Says which keys are in force for the templates of a batch that have `report`. */
 export class Reports {
   readonly #all: ReadonlyMap<LoadedTemplate, Progress>;
   readonly #reporter: Reporter | undefined;
+  readonly #conditionOf: (loaded: LoadedTemplate) => Condition;
+  #isReloadDue = false;
+  #reloadFailure: string | undefined;
 
-  constructor(members: readonly LoadedTemplate[], from: Sources) {
+  constructor(
+    members: readonly LoadedTemplate[],
+    from: Sources,
+    conditionOf: (loaded: LoadedTemplate) => Condition,
+  ) {
     this.#all = new Map(members.filter(({ options }) => options.report).map((one) => [one, {}]));
     this.#reporter = this.#all.size > 0 ? from.reporter() : undefined;
-    for (const loaded of this.#all.keys()) this.#send(loaded, {});
+    this.#conditionOf = conditionOf;
+    this.send();
+  }
+
+  /**
+   * A staged file does not change the key's revision, so the old report would go on saying that
+   * the machine is current. It is withdrawn before the file changes.
+   */
+  noteReplacing(changes: readonly Change[], readings: Readings): void {
+    for (const { loaded } of changes) {
+      const [progress, { assignment }] = [this.#all.get(loaded), readings.get(loaded)!];
+      if (progress === undefined) continue;
+      const { failure, written } = progress;
+      const isRetry = failure !== undefined && isDeepStrictEqual(failure.assignment, assignment);
+      if (isRetry || (assignment === undefined && written?.assignment?.kind !== "staged")) continue;
+      [progress.isSwitching, progress.failure] = [true, undefined];
+      this.#send(loaded, progress);
+    }
   }
 
   noteWrite(group: Group, outcome: Outcome, readings: Readings): void {
-    if (outcome.kind === "failed") this.noteFailure(group, outcome.error);
+    if (outcome.kind === "failed") this.noteFailure(group, outcome.error, readings);
     if (outcome.kind !== "done") return;
     for (const loaded of group.members) {
       const [progress, reading] = [this.#all.get(loaded), readings.get(loaded)!];
       if (progress === undefined) continue;
-      if (reading.kind === "ready") progress.written = reading.keys;
-      progress.failure = reading.kind === "ready" ? undefined : reading.cause;
+      const { assignment } = reading;
+      if (reading.kind === "ready") progress.written = { ...reading.keys, assignment };
+      const reason = reading.kind === "ready" ? undefined : reading.cause;
+      progress.failure = reason === undefined ? undefined : { reason, assignment };
+      progress.isRewritten ||= outcome.changes.some((change) => change.loaded === loaded);
+      progress.isSwitching ||= progress.isRewritten && assignment !== undefined;
     }
   }
 
-  /** An outage changes nothing, or each would cost every machine two writes. */
-  noteFailure(group: Group, { reason, target }: TargetError): void {
+  /**
+   * Without `readings`, the failure is about the files on the disk. An outage changes nothing, or
+   * each would cost every machine two writes.
+   */
+  noteFailure(group: Group, { reason, target }: TargetError, readings?: Readings): void {
     for (const loaded of group.members) {
       const progress = this.#all.get(loaded);
+      if (progress === undefined || reason === undefined) continue;
       const where = target === loaded.options.target ? "" : `${target} of its group: `;
-      if (progress !== undefined && reason !== undefined) progress.failure = where + reason;
+      const attempt = readings?.get(loaded) ?? progress.failure ?? progress.written;
+      progress.failure = { reason: where + reason, assignment: attempt?.assignment };
+      progress.isSwitching = false;
     }
   }
 
-  /** Call this between jobs. While a reload is due, only failures are news. */
-  send(reload: { readonly isDue: boolean; readonly failure: string | undefined }): void {
-    for (const [loaded, progress] of this.#all) {
-      if (!reload.isDue) progress.inForce = progress.written;
-      const failure = progress.failure ?? reload.failure;
-      if (!reload.isDue || failure !== undefined) this.#send(loaded, { ...progress, failure });
-    }
+  /** Call this after each attempt to reload, also if no reload was pending. */
+  noteReload(failure: string | undefined): void {
+    this.#reloadFailure = failure;
+    for (const progress of this.#all.values()) progress.isRewritten = progress.isSwitching = false;
+  }
+
+  /** Call this between jobs. */
+  settle({ isReloadDue }: { readonly isReloadDue: boolean }): void {
+    this.#isReloadDue = isReloadDue;
+    if (!isReloadDue)
+      for (const progress of this.#all.values()) progress.inForce = progress.written;
+    this.send();
+  }
+
+  /** Call this when a `Condition` has changed. */
+  send(): void {
+    for (const [loaded, progress] of this.#all) this.#send(loaded, progress);
   }
 
   close(): void {
     for (const { options } of this.#all.keys()) this.#reporter!.delete(options.target);
   }
 
-  #send({ options }: LoadedTemplate, { inForce, failure }: Progress): void {
-    const keys = inForce?.states ?? prefixesOf(options);
-    this.#reporter!.set({ name: options.target, keys, failure }, inForce?.sameHistory);
+  /** While a reload is due, only failures and the change to or from a staged file are news. */
+  #send(loaded: LoadedTemplate, progress: Progress): void {
+    const condition = this.#conditionOf(loaded);
+    const { version, failure, assignment } = resultOf(progress, this.#reloadFailure, condition);
+    if (this.#isReloadDue && failure === undefined && !progress.isSwitching) return;
+    const shown = assignment?.kind === "staged" ? undefined : version;
+    const [name, keys] = [loaded.options.target, shown?.states ?? prefixesOf(loaded.options)];
+    const { takesStages } = condition;
+    this.#reporter!.set({ name, keys, failure, takesStages, assignment }, shown?.sameHistory);
   }
+}
+
+type Result = Pick<FileReport, "failure" | "assignment"> & {
+  readonly version?: Version | undefined;
+};
+
+/** A failure goes only with the assignment of its own attempt. An empty result means "behind". */
+function resultOf(
+  { written, inForce: version, failure: ofWrite, isSwitching }: Progress,
+  reloadFailure: string | undefined,
+  { health, conflict }: Condition,
+): Result {
+  if (ofWrite) return { version, failure: ofWrite.reason, assignment: ofWrite.assignment };
+  if (isSwitching) return {};
+  const ofHealth = health?.kind === "failed" ? health.summary : undefined;
+  const failure = reloadFailure ?? conflict ?? ofHealth;
+  if (failure !== undefined) return { version, failure, assignment: written?.assignment };
+  return health?.kind === "waiting" ? {} : { version, assignment: version?.assignment };
 }

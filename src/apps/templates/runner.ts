@@ -3,9 +3,11 @@ import type { Logger } from "../../common/observe/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
 import { Batch, type Outcome } from "./batch.ts";
 import type { Group, TargetError } from "./group.ts";
+import { Health, type HealthState } from "./health.ts";
 import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
-import { Reports } from "./reports.ts";
+import { type Condition, Reports } from "./reports.ts";
+import type { Change } from "./target.ts";
 
 const DELAY_MS = 50;
 /** The least time between two reloads. nginx, for example, starts new workers at each reload. */
@@ -22,7 +24,7 @@ export interface RunningTemplate {
   /** How often the file was replaced, and how often `reload` has succeeded. */
   readonly writes: number;
   readonly reloads: number;
-  /** Why the file, or the program that reads it, is out of date. Undefined if nothing failed. */
+  /** What is wrong with the file, or with the program that reads it. Undefined if nothing is. */
   readonly problem: string | undefined;
   /**
    * Stops all templates of the batch. It kills a running command, and does not wait for a hung
@@ -95,7 +97,8 @@ class Runner {
   readonly #members: readonly LoadedTemplate[];
   readonly #logger: Logger;
   readonly #closing = new AbortController();
-  readonly #inputs: readonly Inputs[];
+  readonly #inputs: ReadonlyMap<LoadedTemplate, Inputs>;
+  readonly #healths = new Map<LoadedTemplate, Health>();
   readonly #batch: Batch;
   /** Why the last write of a group has failed. */
   readonly #failures = new Map<Group, string>();
@@ -116,21 +119,34 @@ class Runner {
     this.#members = members;
     this.#logger = logger;
     this.#batch = new Batch(members, logger, signal);
-    this.#reports = new Reports(members, from);
     const all = members.map(({ options }) => options);
-    this.#inputs = inputsOf(all, from, signal, () => this.#writeSoon());
+    const inputs = inputsOf(all, from, { signal, logger }, () => this.#writeSoon());
+    this.#inputs = new Map(members.map((loaded, i) => [loaded, inputs[i]!]));
+    for (const loaded of members) {
+      const onHealth = (state: HealthState): void => this.#noteHealth(loaded, state);
+      if (loaded.healthy) this.#healths.set(loaded, new Health(loaded.healthy, onHealth));
+    }
+    this.#reports = new Reports(members, from, (loaded) => this.#conditionOf(loaded));
     this.#plan();
   }
 
   problemOf(loaded: LoadedTemplate): string | undefined {
     if (this.#isHung) return "i/o timeout";
     const failure = this.#failures.get(this.#batch.groupOf(loaded));
-    return failure ?? this.#reloadFailure?.message ?? this.#shortages.get(loaded);
+    const health = this.#healths.get(loaded)?.state;
+    return (
+      failure ??
+      this.#reloadFailure?.message ??
+      (health?.kind === "failed" ? health.summary : undefined) ??
+      this.#inputs.get(loaded)!.stageRefusal ??
+      this.#shortages.get(loaded)
+    );
   }
 
   async close(): Promise<void> {
     this.#closing.abort();
     this.#timer?.stop();
+    await Promise.all(Array.from(this.#healths.values(), (health) => health.close()));
     while (this.#work !== undefined && !this.#isHung)
       await Promise.race([this.#work, sleep(CLOSING_MS)]);
     this.#reports.close();
@@ -138,6 +154,23 @@ class Runner {
 
   get #isHung(): boolean {
     return this.#batch.groups.some((group) => group.isHung);
+  }
+
+  #conditionOf(loaded: LoadedTemplate): Condition {
+    const mayRead = this.#inputs.get(loaded)!.stageRefusal === undefined;
+    return {
+      takesStages: loaded.options.stages ? mayRead : undefined,
+      health: this.#healths.get(loaded)?.state,
+      conflict: undefined,
+    };
+  }
+
+  #noteHealth({ options: { target } }: LoadedTemplate, state: HealthState): void {
+    if (state.kind === "failed") {
+      const error = this.#batch.masked(state.details);
+      this.#logger.warn("the program is not healthy", { target, error });
+    } else this.#logger.info("the program is healthy", { target });
+    this.#reports.send();
   }
 
   #writeSoon(): void {
@@ -163,8 +196,7 @@ class Runner {
     if (this.#writing.take()) await this.#write();
     if (this.#reloading.take()) await this.#reload();
     if (this.#closing.signal.aborted) return;
-    const isDue = this.#reloading.dueAt !== Infinity;
-    this.#reports.send({ isDue, failure: this.#reloadFailure?.reason });
+    this.#reports.settle({ isReloadDue: this.#reloading.dueAt !== Infinity });
   }
 
   async #look(): Promise<void> {
@@ -179,12 +211,15 @@ class Runner {
 
   async #write(): Promise<void> {
     const readings = new Map<LoadedTemplate, Reading>();
-    for (const [i, loaded] of this.#members.entries()) {
-      const reading = this.#inputs[i]!.read({ mayHold: true, hasFile: !this.#missing.has(loaded) });
+    for (const [loaded, inputs] of this.#inputs) {
+      const reading = inputs.read({ mayHold: true, hasFile: !this.#missing.has(loaded) });
       readings.set(loaded, reading);
       this.#noteShortage(loaded, reading);
     }
-    const outcomes = await this.#batch.update(readings);
+    const onReplace = (changes: readonly Change[]): void => {
+      if (!this.#closing.signal.aborted) this.#reports.noteReplacing(changes, readings);
+    };
+    const outcomes = await this.#batch.update(readings, { onReplace });
     if (this.#closing.signal.aborted) return;
     for (const [group, outcome] of outcomes) {
       this.#noteOutcome(group, outcome);
@@ -209,6 +244,7 @@ class Runner {
         this.writes.set(loaded, (this.writes.get(loaded) ?? 0) + 1);
         this.#missing.delete(loaded);
         this.#logInfo("wrote a file", [loaded]);
+        this.#stopHealth(loaded.options.reload === undefined ? [loaded] : this.#members);
       }
       this.#failures.delete(group);
     }
@@ -234,6 +270,10 @@ class Runner {
       });
       this.#reloading.succeeded();
       this.#reloadFailure = undefined;
+      this.#reports.noteReload(undefined);
+      if (hasRun) this.#stopHealth(this.#members);
+      if (!this.#closing.signal.aborted)
+        for (const health of this.#healths.values()) health.start();
       if (!hasRun) return;
       this.reloads++;
       this.#logInfo("reloaded", this.#members);
@@ -244,8 +284,14 @@ class Runner {
       }
       this.#reloading.failed();
       this.#reloadFailure = failure as TargetError;
+      this.#reports.noteReload(this.#reloadFailure.reason);
     }
     this.#reloadedAt = performance.now();
+  }
+
+  /** The checks start again when no reload is pending any longer. */
+  #stopHealth(members: readonly LoadedTemplate[]): void {
+    for (const loaded of members) this.#healths.get(loaded)?.stop();
   }
 
   #logInfo(news: string, members: readonly LoadedTemplate[]): void {

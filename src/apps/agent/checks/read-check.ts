@@ -3,7 +3,7 @@ import type { Setting } from "../setting.ts";
 import { readTls } from "../tls.ts";
 import type { Schedule } from "./check.ts";
 import type { Target } from "./probes.ts";
-import { HTTP_KEYS, type HttpKeys, readHttp } from "./read-http.ts";
+import { HTTP_KEYS, type HttpKeys, type Own, ownPort, readHttp } from "./read-http.ts";
 
 export interface CheckSettings extends Schedule {
   readonly target: Target;
@@ -24,16 +24,21 @@ const MORE_KEYS = {
   command: [],
 } as const;
 
-/** Reads the key `check` of the instance that has the address `own`. */
-export function readCheck(setting: Setting, own: HostPort): CheckSettings {
+/** Reads the key `check` of the instance that has the address `own`. The caller reads `moreKeys`. */
+export function readCheck(
+  setting: Setting,
+  own: Own,
+  moreKeys: readonly "within"[] = [],
+): CheckSettings {
+  const common = [...SCHEDULE_KEYS, ...moreKeys];
   const given = setting.keys({
-    optional: [...KINDS, ...SCHEDULE_KEYS, ...HTTP_KEYS, "service"],
+    optional: [...KINDS, ...common, ...HTTP_KEYS, "service"],
   });
   const [kind, second] = KINDS.filter((name) => name in given);
   if (kind === undefined || second !== undefined) {
     return setting.fail(`a check has exactly one of the keys ${KINDS.join(", ")}`);
   }
-  const keys = setting.keys({ needed: [kind], optional: [...MORE_KEYS[kind], ...SCHEDULE_KEYS] });
+  const keys = setting.keys({ needed: [kind], optional: [...MORE_KEYS[kind], ...common] });
   const intervalMs = keys.interval?.durationMs({ minMs: INTERVAL_MS_MIN }) ?? INTERVAL_MS;
   return {
     target: readTarget(kind, keys, own),
@@ -47,7 +52,7 @@ export function readCheck(setting: Setting, own: HostPort): CheckSettings {
 type Kind = (typeof KINDS)[number];
 type TargetKeys = Record<Kind, Setting> & HttpKeys & { readonly service?: Setting };
 
-function readTarget(kind: Kind, keys: TargetKeys, own: HostPort): Target {
+function readTarget(kind: Kind, keys: TargetKeys, own: Own): Target {
   switch (kind) {
     case "tcp":
       return { kind, place: readPlace(keys.tcp, own) };
@@ -69,8 +74,8 @@ function readTarget(kind: Kind, keys: TargetKeys, own: HostPort): Target {
  * Reads the address that a check connects to: `host:port`, or `:port` for another port of the
  * instance's host, or `true` for the instance's own address.
  */
-function readPlace(setting: Setting, own: HostPort): HostPort {
-  if (setting.text() === "true") return own;
+function readPlace(setting: Setting, own: Own): HostPort {
+  if (setting.text() === "true") return { host: own.host, port: ownPort(setting, own, ":8080") };
   const { host, port } = setting.hostPort();
   return { host: host || own.host, port };
 }

@@ -16,8 +16,16 @@ export type HttpKeys = { readonly http: Setting } & Partial<
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 const HEADER_VALUE = /^[\t -~]*$/;
 
+/** What completes the addresses of a check. A file's check has no instance, and so no port. */
+export type Own = Pick<HostPort, "host"> & Partial<HostPort>;
+
+/** Fails if there is none. `example` shows the form that names a port. */
+export function ownPort(setting: Setting, { port }: Own, example: string): number {
+  return port ?? setting.fail(`a file has no port of its own: name one, as in ${example}`);
+}
+
 /** Reads the HTTP check of the instance that has the address `own`. */
-export function readHttp(keys: HttpKeys, own: HostPort): HttpTarget {
+export function readHttp(keys: HttpKeys, own: Own): HttpTarget {
   const tls = keys.tls && readTls(keys.tls);
   const url = readUrl(keys.http, tls === undefined ? "http" : "https", own);
   const isSecure = url.protocol === "https:";
@@ -39,8 +47,8 @@ export function readHttp(keys: HttpKeys, own: HostPort): HttpTarget {
  * Takes a URL, and completes one that begins with `/path`, `:port` or `host:port`. The errors leave
  * the text out, because it may hold a token.
  */
-function readUrl(setting: Setting, scheme: string, own: HostPort): URL {
-  const text = setting.text().replace(/^(?=\/)/, `:${own.port}`);
+function readUrl(setting: Setting, scheme: string, own: Own): URL {
+  const text = setting.text().replace(/^(?=\/)/, () => `:${ownPort(setting, own, ":8080/health")}`);
   const url = URL.parse(
     text
       .replace(/^(?=(?:[\w.-]*|\[[^\]]*\]):\d+(?:[/?]|$))/, `${scheme}://`)
@@ -49,7 +57,9 @@ function readUrl(setting: Setting, scheme: string, own: HostPort): URL {
       ),
   );
   if (url !== null && /^https?:$/.test(url.protocol)) return url;
-  return setting.fail("expected a path such as /healthz, or a URL with http:// or https://");
+  const short =
+    own.port === undefined ? "an address such as :8080/health" : "a path such as /healthz";
+  return setting.fail(`expected ${short}, or a URL with http:// or https://`);
 }
 
 function readHeaders(setting: Setting): Record<string, string> {

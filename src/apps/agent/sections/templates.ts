@@ -12,8 +12,14 @@ import {
   type TemplateOptions,
 } from "../../templates/index.ts";
 import { counter, gauge } from "../../shared/index.ts";
+import { healthCheckOf, type HealthySettings, readHealthy } from "../checks/healthy.ts";
 import type { Part, Running, Section } from "../part.ts";
 import type { Setting } from "../setting.ts";
+
+/** One item of the list. */
+interface Entry extends LoadedTemplate {
+  readonly healthySettings: HealthySettings | undefined;
+}
 
 /**
  * Reads the section `templates`, a list of files to render. Templates that have the same `reload`
@@ -23,8 +29,8 @@ export const read: Section = (list) => {
   const targets = new Set<string>();
   const reloads = new Map<string, TemplateOptions["reload"]>();
   const all = list.list().map((setting) => {
-    const options = readOptions(setting);
-    const loaded = setting.blame(() => loadTemplate(options));
+    const loaded = readEntry(setting);
+    const { options } = loaded;
     if (targets.has(options.target)) setting.fail(`${nameOf([options.target])} is a duplicate`);
     targets.add(options.target);
     const { group, reload } = options;
@@ -40,17 +46,34 @@ export const read: Section = (list) => {
 
 const nameOf = (targets: readonly string[]): string => `the template for ${targets.join(" and ")}`;
 
-function partOf(batch: readonly LoadedTemplate[]): Part {
+function partOf(batch: readonly Entry[]): Part {
   const files = batch.map(({ options }) => options.target);
   return {
     name: nameOf(files),
     files,
-    settings: batch.map(({ options, template }) => ({ options, text: template.text })),
+    settings: batch.map(({ options, template, healthySettings }) => ({
+      options,
+      text: template.text,
+      healthySettings,
+    })),
     warnings: batch.flatMap(({ template }) => template.warnings),
     errors: batch.flatMap(({ template }) => template.error ?? []),
-    start: ({ cluster, logger }) => asRunning(startTemplates(batch, cluster, logger), files),
+    start: ({ cluster, logger }) =>
+      asRunning(startTemplates(batch.map(withCheck), cluster, logger), files),
     once: ({ cluster, logger }, once) => renderOnce(batch, cluster, { ...once, logger }),
   };
+}
+
+function withCheck({ healthySettings, ...loaded }: Entry): LoadedTemplate {
+  return { ...loaded, healthy: healthySettings && healthCheckOf(healthySettings) };
+}
+
+function readEntry(setting: Setting): Entry {
+  const options = readOptions(setting);
+  const loaded = setting.blame(() => loadTemplate(options));
+  const healthy = setting.entries().get("healthy");
+  if (!loaded.options.report) healthy?.fail("needs report: true or stages: true beside it");
+  return { ...loaded, healthySettings: healthy && readHealthy(healthy) };
 }
 
 const SOURCE_ONLY = [
@@ -64,7 +87,7 @@ function readOptions(setting: Setting): TemplateOptions {
     optional: [
       ...SOURCE_ONLY,
       ...(["key", "mode", "owner", "check", "reload", "group", "timeout", "delay"] as const),
-      "report",
+      ...(["report", "stages", "healthy"] as const),
     ],
   });
   if (keys.key === undefined && keys.source === undefined)
@@ -95,6 +118,7 @@ function readOptions(setting: Setting): TemplateOptions {
     timeoutMs: keys.timeout?.durationMs({ minMs: 1 }),
     delayMs: keys.delay?.durationMs(),
     report: keys.report?.bool(),
+    stages: keys.stages?.bool(),
     cwd: setting.folder,
   };
 }

@@ -114,7 +114,12 @@ export class Fixture {
   }
 
   #sources(): Sources {
-    return { client: this.#client, catalog: () => this.catalog, reporter: () => this.#reporter() };
+    return {
+      client: this.#client,
+      machine: "m",
+      catalog: () => this.catalog,
+      reporter: () => this.#reporter(),
+    };
   }
 
   #reporter(): Reporter {

@@ -1,0 +1,47 @@
+/** The key `healthy` of a file: a check of the program that reads the file. */
+import type { HealthCheck } from "../../templates/index.ts";
+import type { Setting } from "../setting.ts";
+import { Check } from "./check.ts";
+import { probeOf } from "./probes.ts";
+import { type CheckSettings, readCheck } from "./read-check.ts";
+
+const WITHIN_MS = 60_000;
+/** The parts of a reason that a report may have. The rest can be output, or text of a response. */
+const PUBLIC_PARTS = [
+  /^(exit status \d+|timed out after [\w.]+|grpc\.health\.v1: \w+)/,
+  /^GET \S+ (status \d{3})/,
+  /^dial .+ (connection refused)$/,
+];
+
+export interface HealthySettings extends CheckSettings {
+  readonly withinMs: number;
+}
+
+export function readHealthy(setting: Setting): HealthySettings {
+  const check = readCheck(setting, { host: "127.0.0.1" }, ["within"]);
+  const withinMs = setting.entries().get("within")?.durationMs({ minMs: 1 }) ?? WITHIN_MS;
+  if (withinMs <= (check.passes - 1) * check.intervalMs) {
+    setting.fail("within is too short for so many passes: raise it, or lower interval or passes");
+  }
+  return { ...check, withinMs };
+}
+
+/** Throws if a file of TLS cannot be used. */
+export function healthCheckOf(settings: HealthySettings): HealthCheck {
+  const probe = probeOf(settings.target);
+  return {
+    withinMs: settings.withinMs,
+    run: (signal, onVerdict) => {
+      const check = new Check(settings, ({ health, reason }) => {
+        onVerdict(
+          health === "passing" ? undefined : { summary: summaryOf(reason), details: reason },
+        );
+      });
+      return check.run(probe, signal);
+    },
+  };
+}
+
+function summaryOf(reason: string): string {
+  return PUBLIC_PARTS.map((part) => part.exec(reason)?.[1]).find(Boolean) ?? "see the agent's log";
+}
