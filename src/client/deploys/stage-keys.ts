@@ -73,7 +73,9 @@ export class StageKeys {
         await ask({ success: this.#commits(file) });
         // etcd has no dry run, but checks the permissions for a branch that it does not take.
         const never = { key: this.#key, target: VERSION, result: LESS, version: 0 };
-        await send({ compare: [never], success: this.#commits(new Uint8Array(0)) });
+        // quord's policies check that branch too, so its put has no value that they could refuse.
+        const put = { requestPut: { key: this.#key, ignoreValue: true } };
+        await send({ compare: [never], success: [put, ...this.#deletes()] });
       },
     );
   }
