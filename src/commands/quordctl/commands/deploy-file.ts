@@ -39,7 +39,8 @@ export async function readDeployFile(ctl: Ctl, { key }: Task, path: string): Pro
     refuse([
       `${name} ${problem}`,
       "Nothing was deployed. Correct the file, and run the command again.",
-      "If your program reads it as it is, give the key and the file another ending, such as .jsonc or .conf. It is then not parsed.",
+      "If your program reads it as it is, give the key and the file another ending, such as " +
+        ".jsonc or .conf. It is then not parsed.",
     ]);
   }
   return file;

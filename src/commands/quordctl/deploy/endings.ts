@@ -103,7 +103,8 @@ export function endedAdvice(ctl: Ctl, key: string, { changed }: StageEnded, phas
   if (changed === "stage") {
     return [
       `the stage of ${name} was changed meanwhile, so this command has stopped`,
-      "Another command has opened it, taken it over or ended it, or the cluster was restored. To see the stage and the machines:",
+      "Another command has opened it, taken it over or ended it, or the cluster was restored.",
+      "To see the stage and the machines:",
       rollout,
     ];
   }

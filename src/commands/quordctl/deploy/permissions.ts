@@ -1,4 +1,4 @@
-/** Finds the permissions that the user of `deploy` lacks, and words the commands that grant them. */
+/** Finds the permissions that the user of `deploy` lacks, and words how to grant them. */
 import { anyTextToBytes } from "../../../common/base/index.ts";
 import { type Advice, userOf } from "../../../common/command-line/index.ts";
 import { prefixRange } from "../../../wire/proto/index.ts";

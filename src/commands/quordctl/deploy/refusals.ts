@@ -27,7 +27,8 @@ export async function refusalAdvice(
 ): Promise<Advice> {
   const { key, path } = task;
   const name = quoteText(key);
-  const put = `${commandLine(ctl, "put", [key])} < ${shellWord(path && path !== "-" ? path : "FILE")}`;
+  const source = path === undefined || path === "-" ? "FILE" : shellWord(path);
+  const put = `${commandLine(ctl, "put", [key])} < ${source}`;
   const rollout = commandLine(ctl, "rollout", [key]);
   switch (refusal.kind) {
     case "keyMissing":
@@ -48,7 +49,8 @@ export async function refusalAdvice(
     case "noStage":
       return [
         `no stage of ${name} is open`,
-        "If there was one, it was finished or undone, or a write of the key has ended it. To see what the machines have:",
+        "If there was one, it was finished or undone, or a write of the key has ended it.",
+        "To see what the machines have:",
         rollout,
       ];
     case "stageOpen":
@@ -86,7 +88,8 @@ async function machinesAdvice(
     case "silent":
       return [
         `no sign of life from ${names}`,
-        "Such a machine may be paused, cut off or gone. Bring it back, or leave it out. It then gets the file when the key changes:",
+        "Such a machine may be paused, cut off or gone.",
+        "Bring it back, or leave it out. It then gets the file when the key changes:",
         skipLine(ctl, task, machines),
       ];
     case "mayNotReadStage":

@@ -113,10 +113,10 @@ test("a bad file stops at the first machine, which is named with its reason", as
   assert.equal(await value(), OLD);
 });
 
-test("a machine that does not come back is named, and its text cannot steer a terminal", async (t) => {
+test("a machine that does not come back is named, with its reason escaped", async (t) => {
   const { deploy, join } = await start(t, "");
-  let isBroken = false;
-  const failureOf = (file: string) => ((isBroken ||= file === BAD) ? "\x1b[2Jdown" : undefined);
+  const tried = new Set<string>();
+  const failureOf = (file: string) => (tried.add(file).has(BAD) ? "\x1b[2Jdown" : undefined);
   await join("web1", { failureOf });
   const shown = await deploy(BAD);
   assertHas(shown, "did NOT come back to its file: web1: \\x1b[2Jdown", `quordctl rollout ${KEY}`);
@@ -231,7 +231,7 @@ test("a put ends the stage, whose keys the command then removes", async (t) => {
   }
 });
 
-test("machines without stages are announced, and their failure says that the key has changed", async (t) => {
+test("a failure of a machine without stages says that the key has changed", async (t) => {
   const { deploy, join, said, value } = await start(t, "");
   await join("old1", { takesStages: undefined });
   assertHas(await deploy(NEW, "--machines=old1"), "1 Error: --machines names", '"stages: true"');
@@ -256,7 +256,7 @@ test("a mistyped key or machine gets a similar name", async (t) => {
   assertHas(await deploy(NEW, "--skip=db --dry-run"), "0 Warning: --skip", "These report: web1");
 });
 
-test("a silent machine, or one that may not read the stage, refuses until it is skipped", async (t) => {
+test("a machine that is silent, or may not read the stage, must be skipped", async (t) => {
   const { deploy, join, machines } = await start(t, "web1 web2");
   await machines[1]!.stop();
   await join("web3", { takesStages: false });
@@ -292,7 +292,7 @@ test("a policy refuses a file before any machine gets it, and admits one that fi
   assertHas(await deploy(NEW), "0 changed", "Deployed");
 });
 
-test("missing permissions come with the lines that grant them, and a dry run only warns", async (t) => {
+test("missing permissions come with their grants, and a dry run only warns", async (t) => {
   const users = { root: "pw", ci: { password: "pw", read: ["shop/", "rollout-reports/"] } };
   const { deploy, said } = await start(t, "web1", { users });
   const asRoot = (line: string) => said(`--user=root:pw ${line}`);
