@@ -62,7 +62,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     rollouts: { kind: "edge", imports: "base timers proto core recipes history transfer" },
     deploys: { kind: "edge", imports: "base timers proto core recipes history rollouts" },
     permissions: { kind: "pure", imports: "base proto" },
-    doctor: { kind: "edge", imports: "base timers proto x509 policy core" },
+    doctor: { kind: "edge", imports: "base timers proto x509 policy core history rollouts" },
     policies: { kind: "edge", imports: "base timers proto policy core history doctor" },
     sdk: {
       kind: "edge",

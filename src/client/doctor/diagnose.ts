@@ -21,6 +21,7 @@ import { isAbsent, presenceOf } from "./rules/presence.ts";
 import { lacksQuorum } from "./rules/quorum.ts";
 import { replicas } from "./rules/replicas.ts";
 import { shares } from "./rules/shares.ts";
+import { stages, uncheckedStages } from "./rules/stages.ts";
 import { alarms, compaction, disk, memory, quota, stalledDisks } from "./rules/storage.ts";
 import { waits } from "./rules/waits.ts";
 
@@ -62,6 +63,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   versions,
   advertised,
   origins,
+  stages,
 ];
 
 /** The checks whose advice allows for a lost quorum. That of all others waits until it is back. */
@@ -89,6 +91,7 @@ export function diagnose(examination: Examination): Diagnosis {
     ...uncheckedOf(examination),
     ...uncheckedComparison(examination),
     ...uncheckedPolicies(examination),
+    ...uncheckedStages(examination),
   ];
   const report = { findings, unchecked, backup: backupReport(examination) };
   const worst = findings[0]?.level ?? "note";

@@ -4,6 +4,7 @@ import { type Enforcement, enforcementOf, type Largest, largestPrefix } from "./
 import { type Metrics, parseMetrics } from "./metrics.ts";
 import { isFilling } from "./rules/storage.ts";
 import { type DamageReport, fetchDamage, fetchSituation, type Situation } from "./situation.ts";
+import { examineStages, type Stages } from "./stages.ts";
 import type {
   Connections,
   EndpointError,
@@ -38,6 +39,8 @@ export interface Examination {
   readonly ownCertificates: readonly CertificateFacts[];
   /** Only sought while the store is filling, and only if a member can count it. */
   readonly largest?: Largest | undefined;
+  /** See `readsStages`. */
+  readonly stages?: Stages | undefined;
 }
 
 interface Situated {
@@ -89,6 +92,8 @@ export interface ExamineOptions {
   readonly metricsRefusal?: string | undefined;
   /** Whether to call all advertised client URLs. One that drops packets costs a timeout. */
   readonly triesAdvertised?: boolean;
+  /** Whether to read the open stages and their files. That is too much work for a page that polls. */
+  readonly readsStages?: boolean;
 }
 
 /**
@@ -98,7 +103,7 @@ export interface ExamineOptions {
 export async function examine(survey: Survey, options: ExamineOptions): Promise<Examination> {
   const { readings, failedEndpoints: failed, givenEndpoints } = await survey.look();
   const situate = (each: Reading | FailedEndpoint) => situationAt(each, survey, options);
-  const [results, situations, enforcements, resources, unreached, failedEndpoints] =
+  const [results, situations, enforcements, resources, unreached, failedEndpoints, stages] =
     await Promise.all([
       Promise.all(readings.map((each) => examineMember(each, survey, options))),
       Promise.all(readings.map(situate)),
@@ -108,6 +113,7 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
         options.triesAdvertised ? readings.map((each) => survey.unreachedUrls(each)) : [],
       ),
       Promise.all(failed.map(async (each) => Object.assign(each, await situate(each)))),
+      options.readsStages ? examineStages(readings, survey) : undefined,
     ]);
   const reported = results.flatMap(({ connections }) => connections);
   const members = results.map(({ member }, at) =>
@@ -126,7 +132,7 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
   const counter = members.find(({ enforcement }) => enforcement?.kind === "enforces");
   const largest =
     counter && isFilling(members) ? await largestPrefix(counter.endpoint, survey) : undefined;
-  return { nowMs, members, failedEndpoints, givenEndpoints, ownCertificates, largest };
+  return { nowMs, members, failedEndpoints, givenEndpoints, ownCertificates, largest, stages };
 }
 
 function replicaFacts(

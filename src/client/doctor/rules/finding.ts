@@ -45,6 +45,7 @@ export type Check =
   | "compaction"
   | "disk"
   | "certificate"
+  | "stage"
   | "cors";
 
 /** Something that could not be checked, and why. */

@@ -18,7 +18,8 @@ reached, no compaction, a slow disk, certificates that expire, an even number
 of voters, learners, mixed versions, what members with a members file wait for,
 and policies that are broken, near a limit or not enforced. When the store
 fills, it names the largest prefix. It also says when a backup last read from
-the cluster, and how far each replica is behind. It changes nothing.
+the cluster, how far each replica is behind, and which keys have an open stage
+of "quordctl deploy". It changes nothing.
 
 The exit status is 0 if all is well, 1 for warnings, 2 if something is critical,
 and 3 if the members refused to tell anything.`,
@@ -32,7 +33,11 @@ quordctl doctor --write-out=json`,
     const tls = (await ctl.connection()).tls?.current();
     const timeoutMs = ctl.flags["command-timeout"];
     const look = () =>
-      examine(new Survey(client, { timeoutMs, tls }), { tls, triesAdvertised: true });
+      examine(new Survey(client, { timeoutMs, tls }), {
+        tls,
+        triesAdvertised: true,
+        readsStages: true,
+      });
     let examination = await look();
     // Try once more: a load balancer may have chosen the one member that is down or empty.
     const isSilent = examination.failedEndpoints.every(({ error }) =>
