@@ -13,6 +13,7 @@ import type { Connection } from "./access/connection.ts";
 import type { Principal } from "./access/principal.ts";
 import { getWaits } from "./api/cluster.ts";
 import type { Route } from "./api/request.ts";
+import { Aborts } from "./api/rollouts/aborts.ts";
 import { checkRights, findRoute, jsonObjectOf, serveRoute } from "./api/serve.ts";
 import type { NoSession, SessionInfo, SignedIn } from "./api/session-types.ts";
 import { forwardedPeer, pathWithin } from "./external-url.ts";
@@ -52,12 +53,14 @@ export class ConsoleSite {
   readonly #about = new About();
   readonly #lanes = newLanes();
   readonly #jobs: JobRunner;
+  readonly #aborts: Aborts;
 
   constructor(options: SiteOptions) {
     this.#options = options;
     this.#basePath = options.external?.pathname ?? "/";
     this.#page = new Page(options.readPageFile, this.#basePath);
     this.#jobs = new JobRunner(options.authenticator);
+    this.#aborts = new Aborts(options.onBug);
   }
 
   serve(exchange: Http1Exchange): void {
@@ -102,7 +105,7 @@ export class ConsoleSite {
     const isEndless = ENDLESS_PATHS.has(exchange.rawPath);
     const client = pagingClient(principal.client, () => isEndless && request.leave());
     if (route === undefined) return this.#apiOf(principal, client).serve(exchange, bytes);
-    const caller = { principal, client, isTeam: authenticator.isTeam };
+    const caller = { principal, client, isTeam: authenticator.isTeam, aborts: this.#aborts };
     await serveRoute(route, exchange, reply, { ...caller, bytes, jobs: this.#jobs });
   }
 

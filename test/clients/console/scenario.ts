@@ -24,8 +24,11 @@ export interface Tab {
   goto(path: string): Promise<void>;
   /** Fails if axe finds something serious or critical. */
   expectAccessible(): Promise<void>;
-  /** With `--screenshots`, writes NAME-light.png, NAME-dark.png and NAME-narrow.png. */
-  screenshot(name: string): Promise<void>;
+  /**
+   * With `--screenshots`, writes NAME-light.png, NAME-dark.png and, unless it `keepsSize`,
+   * NAME-narrow.png.
+   */
+  screenshot(name: string, options?: { readonly keepsSize: boolean }): Promise<void>;
 }
 
 /**
@@ -80,7 +83,8 @@ export async function play(
       ]);
     };
     const stem = (name: string) => join(folder!, fixture.kind === "etcd" ? `etcd-${name}` : name);
-    const screenshot = async (name: string) => (folder ? photograph(page, stem(name)) : undefined);
+    const screenshot: Tab["screenshot"] = async (name, size) =>
+      folder ? photograph(page, stem(name), size?.keepsSize) : undefined;
     return { page, goto, screenshot, expectAccessible: () => expectAccessible(page) };
   };
   try {
@@ -120,13 +124,14 @@ async function expectAccessible(page: Page): Promise<void> {
   assert.ok(serious.length === 0, `axe at ${page.url()}:\n${serious.slice(0, 5).join("\n")}`);
 }
 
-async function photograph(page: Page, stem: string): Promise<void> {
+async function photograph(page: Page, stem: string, keepsSize = false): Promise<void> {
   const take = (look: string) =>
     page.screenshot({ path: `${stem}-${look}.png`, animations: "disabled" });
   await take("light");
   await page.emulateMedia({ colorScheme: "dark" });
   await take("dark");
   await page.emulateMedia({ colorScheme: "light" });
+  if (keepsSize) return;
   await page.setViewportSize(NARROW);
   await take("narrow");
   await page.setViewportSize(WIDE);

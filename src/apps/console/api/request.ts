@@ -2,6 +2,7 @@ import type { CallContext, Client } from "../../../client/core/index.ts";
 import type { Query } from "../../../server/http-api/index.ts";
 import type { Principal } from "../access/principal.ts";
 import type { Lane } from "../load/lanes.ts";
+import type { Aborts } from "./rollouts/aborts.ts";
 
 export interface ApiRequest {
   /** Calls any member, with exactly the rights of the person. See `pagingClient`. */
@@ -18,6 +19,8 @@ export interface ApiRequest {
   /** For the calls of this request: its `signal`, and one deadline for all of them. */
   readonly context: CallContext;
   readonly isTeam: boolean;
+  /** Those of all sessions. */
+  readonly aborts: Aborts;
 }
 
 /** Answers with JSON or a file. It may throw `Problem` and `StatusError`. */

@@ -18,7 +18,8 @@ import { countPrefix, deletePrefix, findRollbackLeases } from "./prefix.ts";
 import { previewOf } from "./preview.ts";
 import { renameKey } from "./rename.ts";
 import type { Route } from "./request.ts";
-import { getRollout } from "./rollout.ts";
+import { getRollout } from "./rollouts/rollout.ts";
+import { abortStage, getStageFiles, getStages } from "./rollouts/stages.ts";
 import { searchKeys } from "./search.ts";
 import {
   checkKeys,
@@ -55,6 +56,9 @@ export const ROUTES: Readonly<
   "GET /api/usage": { handler: getUsage, parameters: ["prefix"] },
   "GET /api/value": { handler: getValue, parameters: ["key", "rev"] },
   "GET /api/rollout": { handler: getRollout, parameters: ["name"] },
+  "GET /api/stages": { handler: getStages, parameters: ["name"] },
+  "GET /api/stage/files": { handler: getStageFiles, lane: "large", parameters: ["key", "id"] },
+  "POST /api/stage/abort": { handler: abortStage, parameters: ["key", "id"] },
   "GET /api/folder": { handler: listFolder, parameters: ["prefix", "after", "rev"] },
   "GET /api/compare": {
     handler: getComparison,

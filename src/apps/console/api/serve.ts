@@ -27,7 +27,9 @@ interface Jobs {
   run(job: Job, client: Client, signal: AbortSignal): Promise<Uint8Array>;
 }
 
-type Given = Pick<ApiRequest, "principal" | "client" | "bytes" | "isTeam"> & { jobs: Jobs };
+type Given = Pick<ApiRequest, "principal" | "client" | "bytes" | "isTeam" | "aborts"> & {
+  jobs: Jobs;
+};
 
 /** Answers a signed-in user's request with the route's handler. Rejects if the handler does. */
 export async function serveRoute(

@@ -16,6 +16,7 @@ import { PreviewedRefusal } from "../../parts/refusal.tsx";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
 import { useAction, useLoad } from "../../shell/api.ts";
+import { StageWarning } from "../rollout/stage-warning.tsx";
 import { KubernetesWarning } from "../value/editing.tsx";
 import { languageOf, syntaxMistake } from "../value/syntax.ts";
 import {
@@ -92,6 +93,7 @@ export function Review({ edits, onChange, onClose }: Props): VNode {
             choose a side, and save again.
           </Notice>
         )}
+        <StageWarning of={sorted.map(({ key }) => key)} />
         {sorted.some(({ base }) => base.isKubernetes) && <KubernetesWarning />}
         <Counts edits={sorted} />
       </div>

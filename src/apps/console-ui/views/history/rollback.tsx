@@ -11,6 +11,7 @@ import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { getJson, problemOf, send, useAction, useLoad } from "../../shell/api.ts";
 import { type KeyJson, keyOf } from "../../shell/bytes.ts";
+import { StageWarning } from "../rollout/stage-warning.tsx";
 import {
   type DifferenceJson,
   Differences,
@@ -178,6 +179,11 @@ function Plan({ preview, rollback: { scope, to } }: { preview: Preview; rollback
           below.
           {scope.prefix && " To keep them, undo single keys on the timeline instead."}
         </Notice>
+      )}
+      {page.next ? (
+        <StageWarning of={scope} isPartial={scope.key === undefined} />
+      ) : (
+        written.length > 0 && <StageWarning of={written.map(keyOf)} />
       )}
       {written.some(hasLease) ? (
         <LeaseWarning />

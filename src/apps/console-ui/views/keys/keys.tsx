@@ -8,6 +8,7 @@ import { href, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 import { FolderTable } from "../folder/folder-table.tsx";
 import { UnsavedBar } from "../folder/unsaved.tsx";
+import { Rollout } from "../rollout/rollout.tsx";
 import {
   CreateDialog,
   DeletePrefixDialog,
@@ -18,7 +19,6 @@ import {
 } from "../value/index.ts";
 import { Browser } from "./browser.tsx";
 import { Feed } from "./feed.tsx";
-import { Machines } from "./machines.tsx";
 import { PastDialog, PastNotice } from "./past.tsx";
 import { parentOf, SLASH, unlessEmpty } from "./paths.ts";
 
@@ -39,6 +39,12 @@ export function KeysView() {
   const prefix = route.bytes("prefix") ?? EMPTY_BYTES;
   const key = unlessEmpty(route.bytes("key") ?? EMPTY_BYTES);
   const rev = route.number("rev") || undefined;
+  const content =
+    key === undefined ? (
+      <FolderTable key={href("", { prefix, rev })} prefix={prefix} rev={rev} />
+    ) : (
+      <ValuePane keyBytes={key} revision={rev} />
+    );
   return (
     <div class="keys" data-has-key={key !== undefined}>
       <div class="page-head">
@@ -49,23 +55,24 @@ export function KeysView() {
       <div class="keys-panes">
         <Browser prefix={prefix} rev={rev} />
         <div class="keys-value">
-          {key === undefined ? (
-            <FolderTable key={href("", { prefix, rev })} prefix={prefix} rev={rev} />
-          ) : (
-            <>
-              <LinkButton
-                class="keys-back"
-                isSmall
-                kind="quiet"
-                icon="arrow-left"
-                href={route.with({ key: undefined })}
-              >
-                Back to the folder
-              </LinkButton>
-              <ValuePane keyBytes={key} revision={rev} />
-            </>
+          {key !== undefined && (
+            <LinkButton
+              class="keys-back"
+              isSmall
+              kind="quiet"
+              icon="arrow-left"
+              href={route.with({ key: undefined })}
+            >
+              Back to the folder
+            </LinkButton>
           )}
-          {rev === undefined && <Machines name={key ?? prefix} />}
+          {rev === undefined ? (
+            <Rollout name={key ?? prefix} isKey={key !== undefined}>
+              {content}
+            </Rollout>
+          ) : (
+            content
+          )}
           {rev === undefined && <UnsavedBar />}
         </div>
         {rev === undefined && <Feed key={bytesToKey(prefix)} prefix={prefix} />}

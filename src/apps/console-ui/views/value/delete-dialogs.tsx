@@ -14,6 +14,7 @@ import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { getJson, send, useAction, useLoad } from "../../shell/api.ts";
 import { keyOf } from "../../shell/bytes.ts";
+import { StageWarning } from "../rollout/stage-warning.tsx";
 import { Author } from "./about.tsx";
 import { usePreviewedWrite } from "./previewed-write.tsx";
 import { deleteKey, readKey, type Stored } from "./stored.ts";
@@ -63,6 +64,7 @@ export function DeleteKeyDialog({
       onSubmit={() => remove.run(seen.revision)}
     >
       <ProblemNotice problem={remove.problem} />
+      <StageWarning of={{ key }} />
       {!remove.problem && <WriteVerdict keyBytes={key} />}
       <p class="value-list mono">
         <Text value={key} />
@@ -118,6 +120,7 @@ export function DeletePrefixDialog({
       onSubmit={() => isReady && remove.run()}
     >
       {remove.notice}
+      <StageWarning of={{ prefix }} />
       {count > 0 && !remove.problem && (
         <PreviewedRefusal
           of="prefix/delete"

@@ -12,6 +12,7 @@ import { Loading, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { Problem, send, useLoad } from "../../shell/api.ts";
 import { keyOf, type Params, valueOf } from "../../shell/bytes.ts";
+import { StageWarning } from "../rollout/stage-warning.tsx";
 import { Below } from "./export-dialog.tsx";
 import { type Choices, ImportOptions } from "./import-options.tsx";
 import { usePreviewedWrite } from "./previewed-write.tsx";
@@ -118,11 +119,20 @@ export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
         Delete the keys that the file lacks, except those with a lease
       </label>
       {write.notice}
+      {data && total > 0 && <ImportedStages preview={data} total={total} />}
       {!write.problem && <RefusalNotice refusal={data?.refusal} />}
       <ProblemNotice problem={load.problem} />
       {data ? <Preview preview={data} total={total} /> : file && load.isLoading && <Loading />}
     </Dialog>
   );
+}
+
+/** A long preview does not list all changes. */
+function ImportedStages({ preview, total }: { preview: ImportPreview; total: number }) {
+  const { changes, folder } = preview;
+  const isPartial = total > changes.length;
+  const of = isPartial ? { prefix: keyOf(folder) } : changes.map(keyOf);
+  return <StageWarning of={of} isPartial={isPartial} />;
 }
 
 interface Upload {

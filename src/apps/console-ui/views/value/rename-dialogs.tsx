@@ -9,6 +9,7 @@ import { Loaded, ProblemNotice } from "../../parts/states.tsx";
 import { getJson, send, useAction, useLoad } from "../../shell/api.ts";
 import { parseQuery } from "../../shell/bytes.ts";
 import { href, navigate } from "../../shell/router.ts";
+import { StageWarning } from "../rollout/stage-warning.tsx";
 import { KeyField, useTypedKey } from "./key-field.tsx";
 import { usePreviewedWrite } from "./previewed-write.tsx";
 import { showKey, type Stored } from "./stored.ts";
@@ -44,6 +45,7 @@ export function RenameKeyDialog({ keyBytes: key, stored, onClose }: Props) {
       onSubmit={() => target.isReady && action.run()}
     >
       <ProblemNotice problem={action.problem} />
+      <StageWarning of={{ key }} />
       {target.isReady && !action.problem && !action.isBusy && (
         <PreviewedRefusal
           of="rename"
@@ -102,6 +104,7 @@ export function RenamePrefixDialog({
       onSubmit={() => isReady && action.run()}
     >
       {action.notice}
+      <StageWarning of={{ prefix }} />
       {isReady && !action.problem && !action.isBusy && (
         <PreviewedRefusal
           of="prefix/rename"

@@ -8,6 +8,7 @@ import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { toast } from "../../parts/toast.tsx";
 import { useAction } from "../../shell/api.ts";
+import { StageWarning } from "../rollout/stage-warning.tsx";
 import { Author } from "./about.tsx";
 import { hasMergeMarks, merge } from "./merge.ts";
 import { isOpaque, readKey, type Stored, writeKey } from "./stored.ts";
@@ -78,6 +79,7 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
       onSubmit={save.run}
     >
       <ProblemNotice problem={save.problem} />
+      <StageWarning of={{ key }} />
       {!save.problem && <WriteVerdict keyBytes={key} value={mine} />}
       {!save.problem && <SchemaVerdict keyBytes={key} value={mine} hidesRefusals />}
       {hasMergeMarks(text) && (

@@ -1,0 +1,148 @@
+/** A notice for each open stage, and for each abort that has ended. */
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { equalBytes } from "../../../../common/base/index.ts";
+import type { AbortResult, StageInfo } from "../../../console/api/rollouts/rollout-types.ts";
+import { Button } from "../../parts/button.tsx";
+import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { Notice } from "../../parts/states.tsx";
+import { Text } from "../../parts/text.tsx";
+import { formatSeconds, Time } from "../../parts/time.tsx";
+import { type KeyJson, keyOf } from "../../shell/bytes.ts";
+import { href } from "../../shell/router.ts";
+import { useSession } from "../../shell/session.ts";
+import { Store, useStore } from "../../shell/store.ts";
+import { folderOf, unlessEmpty } from "../keys/paths.ts";
+import { AbortDialog, MachineNames, StageDialog } from "./stage-dialogs.tsx";
+
+const NAMES_SHOWN = 3;
+/** The console's process keeps fewer results than this, so none comes back. */
+const DISMISSED_MAX = 64;
+
+const dismissed = new Store<readonly string[]>([]);
+
+interface Props {
+  readonly stages: readonly StageInfo[];
+  readonly aborted: readonly AbortResult[];
+  readonly hasMore: boolean;
+  /** Set for a folder. */
+  readonly namesKeys: boolean;
+  readonly onChange: () => void;
+}
+
+export function Stages({ stages, aborted, hasMore, namesKeys, onChange }: Props): VNode | null {
+  const hidden = useStore(dismissed);
+  const isOutdated = (result: AbortResult): boolean =>
+    stages.some((one) => one.id !== result.stageId && equalBytes(keyOf(one), keyOf(result)));
+  const results = aborted.filter((one) => !hidden.includes(one.id) && !isOutdated(one));
+  if (stages.length + results.length === 0) return null;
+  return (
+    <section class="rollout-stages" aria-label="Stages">
+      {results.map((result) => (
+        <Result key={result.id} result={result} namesKey={namesKeys} />
+      ))}
+      {stages.map((stage) => (
+        // With the id as the key, an open dialog closes with its stage, and never shows the next.
+        <Stage key={stage.id} stage={stage} namesKey={namesKeys} onChange={onChange} />
+      ))}
+      {hasMore && <p class="muted small">There may be more stages. Open a folder further down.</p>}
+    </section>
+  );
+}
+
+function KeyLink({ of }: { of: KeyJson }): VNode {
+  const key = keyOf(of);
+  return (
+    <>
+      <a class="mono" href={href("/keys", { prefix: unlessEmpty(folderOf(key)), key })}>
+        <Text value={key} charactersMax={100} />
+      </a>
+      {": "}
+    </>
+  );
+}
+
+interface StageProps extends Pick<Props, "onChange"> {
+  readonly stage: StageInfo;
+  readonly namesKey: boolean;
+}
+
+function Stage({ stage, namesKey, onChange }: StageProps): VNode {
+  const { isReadOnly } = useSession();
+  const [dialog, setDialog] = useState<"details" | "abort" | undefined>(undefined);
+  const close = () => setDialog(undefined);
+  const { failure, isAborting, machineCount, returnedCount } = stage;
+  const age = formatSeconds(stage.ageMs / 1000, { units: 1 });
+  const actions = (
+    <div class="row">
+      <Button isSmall icon="diff" onClick={() => setDialog("details")}>
+        Show stage
+      </Button>
+      {!isReadOnly && !isAborting && (
+        <Button isSmall icon="undo" onClick={() => setDialog("abort")}>
+          Abort…
+        </Button>
+      )}
+    </div>
+  );
+  return (
+    <>
+      <Notice tone={failure === undefined ? "accent" : "warning"} action={actions}>
+        {namesKey && <KeyLink of={stage} />}
+        {failure === undefined ? (
+          <>
+            <b>A stage has been open for {age}</b>, on{" "}
+            <MachineNames stage={stage} most={NAMES_SHOWN} />.
+          </>
+        ) : (
+          <>
+            <b>A stage is being undone</b> (<Text value={failure} charactersMax={100} />
+            ).{" "}
+            <span role="status">
+              Sent back: {formatNumber(returnedCount)} of{" "}
+              {counted(machineCount + returnedCount, "machine")}.
+            </span>
+          </>
+        )}
+      </Notice>
+      {dialog === "details" && <StageDialog stage={stage} onClose={close} />}
+      {dialog === "abort" && <AbortDialog stage={stage} onClose={close} onBegun={onChange} />}
+    </>
+  );
+}
+
+function Result({ result, namesKey }: { result: AbortResult; namesKey: boolean }): VNode {
+  const { id, error, notBack, notBackCount } = result;
+  const dismiss = () => dismissed.set([...dismissed.value, id].slice(-DISMISSED_MAX));
+  const when = <Time value={Date.now() - result.ageMs} />;
+  const action = <Button kind="quiet" isSmall icon="close" label="Dismiss" onClick={dismiss} />;
+  return (
+    <Notice tone={error === undefined && notBackCount === 0 ? "success" : "danger"} action={action}>
+      {namesKey && <KeyLink of={result} />}
+      {error !== undefined ? (
+        <>
+          <b>The abort stopped {when}:</b> <Text value={error} />. If the stage is still open, abort
+          it again.
+        </>
+      ) : notBackCount === 0 ? (
+        <b>The stage was aborted {when}, and all of its machines are back.</b>
+      ) : (
+        <>
+          <b>
+            The stage was aborted {when}, but {counted(notBackCount, "machine")} did not come back.
+          </b>
+          <ul>
+            {notBack.map(({ machine, reason }) => (
+              <li key={machine}>
+                <Text value={machine} charactersMax={100} />: <Text value={reason} />
+              </li>
+            ))}
+            {notBackCount > notBack.length && (
+              <li>and {formatNumber(notBackCount - notBack.length)} more</li>
+            )}
+          </ul>
+        </>
+      )}
+    </Notice>
+  );
+}

@@ -1,0 +1,74 @@
+import { anyTextToBytes } from "../../../../common/base/index.ts";
+import { StatusError } from "../../../../client/core/index.ts";
+import { sourceOf, timesOf } from "../../../../client/history/index.ts";
+import { type MachineRow, readRows } from "../../../../client/rollouts/index.ts";
+import type { ApiRequest } from "../request.ts";
+import type { RolloutAnswer, RolloutRow } from "./rollout-types.ts";
+import { awaitedRevisionOf, sinceOf } from "./since.ts";
+import { getStages, readOf, textIn } from "./stages.ts";
+
+const ROWS_MAX = 100;
+
+/** The list of `quordctl rollout`. Every key's page asks for it, so a refusal is no error. */
+export async function getRollout(request: ApiRequest): Promise<RolloutAnswer> {
+  const name = textIn(request, "name");
+  // In this order, a stage that an abort has removed is never listed beside that abort's result.
+  const aborted = request.aborts.resultsOf(request.principal, name);
+  const stages = await getStages(request);
+  const found = await readRows(readOf(request), name).catch(ifForbidden);
+  const {
+    failed = [],
+    behind = [],
+    staged = [],
+    current = [],
+  } = Object.groupBy(found?.rows ?? [], ({ state }) => state);
+  const rows = [...failed, ...behind, ...staged, ...current].slice(0, ROWS_MAX);
+  return {
+    counts: {
+      failed: failed.length,
+      behind: behind.length,
+      staged: staged.length,
+      current: current.length,
+    },
+    rows: rows.length === 0 ? [] : await withAges(request, rows, found!.reportedAt),
+    isForbidden: found === undefined,
+    ...stages,
+    aborted,
+  };
+}
+
+async function withAges(
+  request: ApiRequest,
+  rows: readonly MachineRow[],
+  reportedAt: ReadonlyMap<string, number>,
+): Promise<RolloutRow[]> {
+  const keyRevision = await revisionOf(request, textIn(request, "name"));
+  const wanted = rows.flatMap((row) => [reportedAt.get(row.lease), awaitedRevisionOf(row)]);
+  const revisions = [...new Set([keyRevision, ...wanted])].filter((it) => it !== undefined);
+  const source = sourceOf(request.client, () => request.context);
+  const times = await timesOf(source, revisions);
+  const timeOf = (revision: number | undefined): number | undefined =>
+    times[revisions.indexOf(revision ?? -1)] || undefined;
+  const nowMs = Date.now();
+  return rows.map((row) => {
+    const { machine, lease, name, state, reason } = row;
+    const sinceMs = sinceOf(row, {
+      nowMs,
+      reportMs: timeOf(reportedAt.get(lease)),
+      keyMs: timeOf(keyRevision),
+      awaitedMs: timeOf(awaitedRevisionOf(row)),
+    });
+    return { machine, lease, name, state, reason, ageMs: sinceMs && Math.max(0, nowMs - sinceMs) };
+  });
+}
+
+/** Undefined unless `name` is a key that the person may read. */
+async function revisionOf(request: ApiRequest, name: string): Promise<number | undefined> {
+  if (name === "") return undefined;
+  const asked = { key: anyTextToBytes(name), keysOnly: true };
+  return (await readOf(request)(asked).catch(ifForbidden))?.kvs[0]?.modRevision;
+}
+
+function ifForbidden(error: unknown): undefined {
+  if (!(error instanceof StatusError && error.is("permissionDenied"))) throw error;
+}

@@ -1,0 +1,168 @@
+import assert from "node:assert/strict";
+import type { Locator, Page } from "playwright-core";
+import { eventually } from "../../../lib/until.ts";
+import { TestFleet } from "../fleet.ts";
+import type { ScenarioContext, Scenarios } from "../scenario.ts";
+
+const KEY = "staged/app.yaml";
+const PAGE = `/keys?prefix=staged/&key=${KEY}`;
+const FILE = Array.from({ length: 60 }, (_, at) => `setting${at}: ${at}\n`).join("");
+const STAGED = FILE.replace("setting3: 3", "setting3: 333");
+const LAPTOP = { width: 1366, height: 768 };
+const PHONE = { width: 390, height: 800 };
+
+const button = (within: Page | Locator, name: string) => within.getByRole("button", { name });
+const stages = (page: Page) => page.getByRole("region", { name: "Stages" });
+
+function withFleet(play: (scenario: ScenarioContext, fleet: TestFleet) => Promise<void>) {
+  return async (scenario: ScenarioContext): Promise<void> => {
+    const fleet = new TestFleet(scenario.client, KEY);
+    await scenario.client.put(KEY, FILE);
+    await play(scenario, fleet).finally(() => fleet.close());
+  };
+}
+
+/** Fails unless a person sees the whole element without scrolling, and nothing covers it. */
+async function expectSeen(element: Locator): Promise<void> {
+  const isSeen = await element.evaluate((one) => {
+    const { left, top, width, height } = one.getBoundingClientRect();
+    const at = (y: number) => one.ownerDocument.elementFromPoint(left + width / 2, y);
+    return [top + 1, top + height - 1].every((y) => one.contains(at(y)));
+  });
+  assert.ok(isSeen, `${element} is hidden`);
+}
+
+async function checkLayout(scenario: ScenarioContext, name: string, linesMin: number) {
+  const { page, goto, screenshot } = scenario;
+  await goto("/keys?prefix=staged/");
+  await page.getByRole("table", { name: "Machines" }).waitFor();
+  await screenshot(`${name}-folder`, { keepsSize: true });
+  await goto(PAGE);
+  const counts = page.locator("summary", { hasText: "Machines" });
+  await button(page, "Edit").waitFor();
+  await expectSeen(counts);
+  await screenshot(`${name}-value`, { keepsSize: true });
+  await button(page, "Edit").click();
+  await page.getByRole("textbox", { name: "Value" }).press("Control+Home");
+  await page.keyboard.insertText("a: b: c\n");
+  const [mistake, title] = [page.getByText("This is not valid YAML"), page.locator(".value-head")];
+  const back = page.getByRole("link", { name: "Back to the folder" });
+  await mistake.waitFor();
+  await screenshot(`${name}-editor`, { keepsSize: true });
+  for (const one of [mistake, button(page, "Review changes"), back, title, counts])
+    await expectSeen(one);
+  const box = async (one: Locator) => (await one.boundingBox())!;
+  const link = await box(back);
+  assert.ok(link.y + link.height <= (await box(title)).y, "the link back overlaps the title");
+  const { height } = await box(page.locator(".value-editor"));
+  const lines = height / (await box(page.locator(".cm-line").first())).height;
+  assert.ok(lines >= linesMin, `${name}: the editor has ${lines} lines`);
+  page.once("dialog", (question) => void question.accept());
+  await button(page, "Cancel").click();
+}
+
+export const browserScenarios: Scenarios = {
+  "machines and a stage leave room for the editor, its error and its buttons": withFleet(
+    async (shared, fleet) => {
+      // The shared console may still show the result of another scenario's abort.
+      const scenario = {
+        ...shared,
+        ...(await shared.newTab(await shared.fixture.consoleOf("root"))),
+      };
+      for (const count of [3, 200]) {
+        const machines = Array.from({ length: count }, (_, at) => `web${at + 1}`);
+        await scenario.client.put(KEY, FILE);
+        await fleet.report(machines);
+        await fleet.report(["web3"], undefined, { failure: "check: exit status 1" });
+        for (const kind of ["plain", "staged"]) {
+          if (kind === "staged") {
+            const named = machines.slice(0, Math.ceil(count / 4));
+            await fleet.stage(STAGED, [named]);
+            await fleet.report(named, "staged");
+          }
+          await scenario.page.setViewportSize(LAPTOP);
+          await checkLayout(scenario, `layout-${count}-${kind}-laptop`, 15);
+          await scenario.page.setViewportSize(PHONE);
+          await checkLayout(scenario, `layout-${count}-${kind}-phone`, 9);
+        }
+      }
+    },
+  ),
+};
+
+export const scenarios: Scenarios = {
+  "each write of a key with an open stage warns first": withFleet(async (scenario, fleet) => {
+    const { page, goto, client, screenshot } = scenario;
+    const dialog = page.getByRole("dialog");
+    const warning = dialog.getByText(`This ends the open stage of ${KEY}.`);
+    const warns = async (name: string): Promise<void> => {
+      await button(page, name).first().click();
+      await warning.waitFor();
+      await page.keyboard.press("Escape");
+    };
+    await client.put(KEY, "workers: 4\n");
+    await fleet.stage("workers: 8\n", [["web1"]]);
+    await goto(`/history?key=${KEY}`);
+    await warns("Undo");
+    await goto(PAGE);
+    for (const name of ["Delete folder", "Rename folder", "Delete the key"]) await warns(name);
+    await page.getByRole("button", { name: "Rename", exact: true }).click();
+    await warning.waitFor();
+    await page.keyboard.press("Escape");
+    await button(page, "Edit").click();
+    await page.getByRole("textbox", { name: "Value" }).pressSequentially("#");
+    await button(page, "Review changes").click();
+    await warning.waitFor();
+    await screenshot("stage-warning");
+    await button(dialog, "Save").click();
+    await stages(page).waitFor({ state: "detached" });
+  }),
+
+  "a stage shows its diff, and its abort shows who did not come back": withFleet(
+    async (scenario, fleet) => {
+      const { page, goto, screenshot, expectAccessible } = scenario;
+      const dialog = page.getByRole("dialog");
+      let fileLoads = 0;
+      page.on("request", (one) => void (fileLoads += Number(one.url().includes("/stage/files"))));
+      await fleet.report(["web3"]);
+      await fleet.stage(STAGED, [["<b>web1"], ["web2"]]);
+      await fleet.report(["<b>web1", "web2"], "staged");
+      await goto(PAGE);
+      await stages(page).getByText("A stage has been open for 3 h, on <b>web1, web2.").waitFor();
+      const row = page.getByRole("table", { name: "Machines" }).getByRole("row", { name: "web2" });
+      assert.match(await row.innerText(), /staged\s+(just now|\d+ \w+ ago)/);
+      await expectAccessible();
+      assert.equal(fileLoads, 0);
+      await button(page, "Show stage").click();
+      await dialog.getByText("setting3: 333").waitFor();
+      await page.waitForResponse(/api\/rollout/);
+      await screenshot("stage-diff");
+      await page.keyboard.press("Escape");
+      assert.equal(fileLoads, 1);
+
+      await button(page, "Abort…").click();
+      await screenshot("stage-abort");
+      await button(dialog, "Abort the stage").click();
+      await stages(page).getByText("Sent back: 1 of 2 machines.").waitFor();
+      await screenshot("stage-aborting");
+      await fleet.report(["web2"], "returned");
+      await goto("/keys?prefix=staged/");
+      await stages(page).getByText("Sent back: 2 of 2 machines.").waitFor();
+      await fleet.report(["<b>web1"], "returned", { failure: "reload: exit status 1" });
+      await stages(page).getByText("<b>web1: reload: exit status 1").waitFor();
+      await expectAccessible();
+      await screenshot("stage-aborted");
+      await button(page, "Dismiss").click();
+      await eventually(async () => assert.equal(await stages(page).count(), 0));
+    },
+  ),
+
+  "a read-only console shows a stage, and offers no abort": withFleet(async (scenario, fleet) => {
+    const { fixture, newTab } = scenario;
+    await fleet.stage(STAGED, [["web1"]]);
+    const { page, goto } = await newTab(await fixture.consoleOf("root", "--read-only"));
+    await goto(PAGE);
+    await button(page, "Show stage").waitFor();
+    assert.equal(await button(page, "Abort…").count(), 0);
+  }),
+};
