@@ -3,6 +3,7 @@ import type { Client, StatusError } from "../core/index.ts";
 import { followRollout, type Stage } from "../rollouts/index.ts";
 import { Calls } from "./calls.ts";
 import { Fleet, type Reading } from "./fleet.ts";
+import { advance, namedBy, NEW_HOLD } from "./hold.ts";
 import type { DeployEvent, Outcome, Problem } from "./outcome.ts";
 import { type Plan, planOf, Refused, type Request, subjectOf } from "./plan.ts";
 import { hasEndedStage, openStageOf, StageEnded, StageKeys } from "./stage-keys.ts";
@@ -12,6 +13,8 @@ import { presenceOf, verdictOf } from "./verdicts.ts";
 const LIFE_MS_MAX = 15_000;
 /** How often an abort tries to take a stage away from a command that keeps changing it. */
 const TAKEOVERS_MAX = 5;
+/** A reason comes from a machine, and must not make the record too large to be written. */
+const FAILURE_CHARS_MAX = 500;
 
 export interface DeploymentOptions {
   readonly key: string;
@@ -44,8 +47,9 @@ export class Deployment {
   readonly #calls: Calls;
   readonly #keys: StageKeys;
   readonly #fleet: Fleet;
-  /** The record as this command has last written it. */
+  /** The record as this command has last written it, and the failure that it will write next. */
   #stage!: Stage;
+  readonly #dropped = new Set<string>();
   #waitingCount = 0;
 
   constructor(client: Client, { key, timeoutMs, signal, onEvent = () => {} }: DeploymentOptions) {
@@ -82,19 +86,20 @@ export class Deployment {
     this.#calls.outageMs = plan.stage.pace.waitMs;
     if (plan.isUnchanged) return this.#finish(plan, plan.present.modRevision, plan.reporting);
     await this.#keys.write(plan.stage, plan.isOpen ? undefined : plan.file);
-    let machines: number;
+    let machines: readonly string[];
     try {
       machines = await this.#goForward(plan);
     } catch (error) {
       if (!(error instanceof BatchFailed)) throw error;
       for (const failure of error.failures) this.#onEvent({ kind: "failed", ...failure });
-      await this.#write({ failure: error.message });
+      // The first step back stores the failure, so no other command can undo in another order.
+      this.#stage = { ...this.#stage, failure: error.message.slice(0, FAILURE_CHARS_MAX) };
       return this.#goBack(error.failures);
     }
-    if (plan.isTrial) return { kind: "staged", machines: this.#stage.batches.flat() };
+    if (plan.isTrial) return { kind: "staged", machines };
     const revision = await this.#keys.commit(plan.file);
     this.#onEvent({ kind: "committed", revision });
-    return this.#finish(plan, revision, machines);
+    return this.#finish(plan, revision, machines.length);
   }
 
   /**
@@ -125,15 +130,21 @@ export class Deployment {
     if (hasEndedStage(found)) await this.#keys.remove();
   }
 
-  /** Resolves to the number of machines that are there at the end. Rejects with `BatchFailed`. */
-  async #goForward({ named, batches, isTrial }: Plan): Promise<number> {
+  /**
+   * Resolves to the machines that are there at the end; for a trial, to the named ones. Rejects with
+   * `BatchFailed`.
+   */
+  async #goForward({ named, batches, isTrial }: Plan): Promise<readonly string[]> {
     let held = named;
     for (const [index, planned] of batches.entries()) {
-      const machines = await this.#hold(held, planned);
+      const absent = await this.#hold(held, planned);
+      // The user has chosen the machines of a trial, so its success is a claim about each of them.
+      if (isTrial && absent.length > 0) throw new BatchFailed(absent);
+      const machines = this.#drop(planned, absent);
       if (machines.length === 0) continue;
       await this.#write({ batches: [...this.#stage.batches, machines] });
       this.#onEvent({ kind: "batch", number: index + 1, count: batches.length, machines });
-      held = machines;
+      held = isTrial ? namedBy(this.#stage) : machines;
     }
     if (held.length === 0 && batches.length > 0) {
       const reason = "left before its turn, like all others, so no machine has tried the file";
@@ -142,47 +153,45 @@ export class Deployment {
     const reporting = isTrial ? [] : (await this.#read()).machines.keys();
     const left = new Set([...held, ...this.#stage.skipped]);
     const others = [...reporting].filter((machine) => !left.has(machine));
-    return held.length + (await this.#hold(held, others)).length;
+    return [...held, ...this.#drop(others, await this.#hold(held, others))];
   }
 
   /**
    * Waits until the machines `held` have had the staged file for the time of the hold, and have
    * given a sign of life after that. The machines `next` are asked for theirs in the same seconds.
-   * Resolves to those of them that are there. Rejects with `BatchFailed`.
+   * Resolves to those of them that are absent. Rejects with `BatchFailed`.
    */
-  async #hold(held: readonly string[], next: readonly string[]): Promise<string[]> {
-    const { holdMs, waitMs } = this.#stage.pace;
-    const assignment = { stage: this.#stage.id, kind: "staged" } as const;
-    const watched = this.#stage.batches.flat().filter((it) => !this.#stage.skipped.includes(it));
-    let [waitedMs, heldMs]: [number, number | undefined] = [0, undefined];
+  async #hold(held: readonly string[], next: readonly string[]): Promise<readonly Problem[]> {
+    const { holdMs } = this.#stage.pace;
+    let hold = NEW_HOLD;
     const read = async (asked?: readonly string[]): Promise<Reading> => {
-      const reading = await this.#read(asked);
-      const { gone, pending } = verdictOf(reading, held, assignment);
-      const failures = [...verdictOf(reading, watched, assignment).failed, ...gone];
-      if (failures.length > 0) throw new BatchFailed(failures);
-      this.#noteWaiting(pending);
-      if (pending.length > 0) [waitedMs, heldMs] = [waitedMs + reading.stepMs, undefined];
-      else if (heldMs !== undefined) heldMs += reading.stepMs;
-      else if (held.length === 0) heldMs = Infinity;
-      else {
-        heldMs = 0;
-        this.#onEvent({ kind: "holding", holdMs });
-      }
-      if (waitedMs > waitMs && pending.length > 0) throw new BatchFailed(pending.map(asLate));
+      const [before, reading] = [hold, await this.#read(asked)];
+      hold = advance(before, reading, this.#stage, held);
+      if (hold.failures.length > 0) throw new BatchFailed(hold.failures);
+      this.#noteWaiting(hold.pending);
+      const hasBegun = before.heldMs === undefined && hold.heldMs !== undefined;
+      if (hasBegun && held.length > 0) this.#onEvent({ kind: "holding", holdMs });
       return reading;
     };
-    const isHeld = (): boolean => heldMs !== undefined && heldMs >= holdMs;
+    const isOver = (): boolean => held.length === 0 || (hold.heldMs ?? -1) >= holdMs;
     for (;;) {
-      while (!isHeld()) await read();
+      while (!isOver()) await read();
       const { absent } = await this.#awaitLife([...held, ...next], read);
       const lost = absent.filter(({ machine }) => held.includes(machine));
       if (lost.length > 0) throw new BatchFailed(lost);
       // An agent may have restarted meanwhile, and its hold then begins again.
-      if (!isHeld()) continue;
-      for (const problem of absent) this.#onEvent({ kind: "dropped", ...problem });
-      const dropped = new Set(absent.map(({ machine }) => machine));
-      return next.filter((machine) => !dropped.has(machine));
+      if (isOver()) return absent;
     }
+  }
+
+  /** Returns the machines without the absent ones, and warns once of each of those. */
+  #drop(machines: readonly string[], absent: readonly Problem[]): string[] {
+    for (const problem of absent) {
+      if (!this.#dropped.has(problem.machine)) this.#onEvent({ kind: "dropped", ...problem });
+      this.#dropped.add(problem.machine);
+    }
+    const names = new Set(absent.map(({ machine }) => machine));
+    return machines.filter((machine) => !names.has(machine));
   }
 
   /** Reads until each of the machines has renewed its lease from now on, or is absent. */
@@ -267,8 +276,4 @@ export class Deployment {
     this.#waitingCount = machines.length;
     if (isNews) this.#onEvent({ kind: "waiting", machines });
   }
-}
-
-function asLate({ machine, reason }: Problem): Problem {
-  return { machine, reason: `timed out: ${reason}` };
 }

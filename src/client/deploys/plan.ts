@@ -4,6 +4,7 @@ import type { api } from "../../wire/proto/index.ts";
 import { decodeStage, type Pace, sha256Of, type Stage } from "../rollouts/index.ts";
 import { batchesOf, batchProblem } from "./batches.ts";
 import { type Reading, takesPart } from "./fleet.ts";
+import { namedBy } from "./hold.ts";
 import type { Problem } from "./outcome.ts";
 import { type Found, openStageOf } from "./stage-keys.ts";
 
@@ -107,7 +108,7 @@ export function planOf(
   const { machines, unstaged } = reading;
   const { skipped, pace } = subject.stage;
   const counts = (machine: string): boolean => !skipped.includes(machine);
-  const named = new Set(subject.stage.batches.flat().filter(counts));
+  const named = new Set(namedBy(subject.stage));
   const able = [...machines.keys()].filter((it) => counts(it) && machines.get(it)!.some(takesPart));
   if (machines.size === 0) throw new Refused({ kind: "noMachines" });
   refuseIfAny(

@@ -30,6 +30,8 @@ export class StageEnded extends Error {
  * record has the bytes that this command last saw. No two writes store the same bytes: the owner is
  * random, and one owner only adds machines, and after a failure only takes them away. So a write
  * can be repeated after a timeout, a late copy of it does nothing, and of two commands one stops.
+ * The exception is a copy of the first write that comes after the stage was removed. It opens the
+ * stage again, but names no machine.
  *
  * Methods reject with `StageEnded` or `StatusError`.
  */

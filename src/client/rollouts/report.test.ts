@@ -40,3 +40,26 @@ test("a report of another version has failed, and other values are no reports", 
   for (const text of ["", "null", "{}", '{"Files":[{"Name":1,"Keys":[]}]}', '{"Files":[null]}'])
     assert.equal(decodeReport(textToBytes(text)), undefined, text);
 });
+
+test("a report says whether a file takes stages, which assignment it answers, and since when", () => {
+  const file = { name: "f", keys: [{ prefix: "a", isExact: true }], failure: undefined };
+  const fieldOfKind = [
+    ["staged", "Staged"],
+    ["returned", "Returned"],
+  ] as const;
+  for (const [kind, field] of fieldOfKind) {
+    const files = [{ ...file, takesStages: true, assignment: { stage: "s1", kind }, since: 1000 }];
+    const value = textToBytes(
+      `{"Version":1,"Files":[{"Name":"f","Keys":[{"Key":"a"}],"Stages":true,"${field}":"s1",` +
+        '"Since":"1970-01-01T00:00:01.000Z"}]}',
+    );
+    assert.deepEqual(encodeReport(files), value);
+    assert.deepEqual(decodeReport(value), files);
+  }
+});
+
+test("a program that has used the names of those fields for something else still reports", () => {
+  const more = '"Stages":3,"Staged":true,"Returned":[],"Since":"lunch"';
+  const value = textToBytes(`{"Version":1,"Files":[{"Name":"f","Keys":[],${more}}]}`);
+  assert.deepEqual(decodeReport(value), [{ name: "f", keys: [], failure: undefined }]);
+});

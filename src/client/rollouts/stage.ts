@@ -128,6 +128,8 @@ function text(field: unknown): string {
 const texts = (list: readonly unknown[]): string[] => list.map(text);
 
 function number(field: unknown, min = 0): number {
-  if (typeof field !== "number" || !(field >= min)) throw new TypeError("expected a number");
+  // JSON can spell an infinite number, but `encodeStage` could not write it back.
+  const isValid = typeof field === "number" && Number.isFinite(field) && field >= min;
+  if (!isValid) throw new TypeError("expected a number");
   return field;
 }

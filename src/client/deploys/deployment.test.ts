@@ -1,0 +1,252 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { until } from "../../../test/lib/until.ts";
+import { textToBytes } from "../../common/base/index.ts";
+import { sleep } from "../../common/timers/index.ts";
+import { kv } from "../core/index.ts";
+import { filesOfStage, openStages } from "../rollouts/index.ts";
+import type { Outcome } from "./index.ts";
+import { isComplete, KEY, startStory } from "./stories.testkit.ts";
+import { GONE, SILENT } from "./verdicts.ts";
+
+const file = textToBytes("new");
+const [LEAVE, CRASH] = [{ withdraw: true }, { withdraw: false }];
+
+/** The failures, and then the machines that are not back. */
+function problemsOf(outcome: Outcome): string[][] {
+  assert.equal(outcome.kind, "undone");
+  return [outcome.failures, outcome.notBack].map((all) =>
+    all.map(({ machine, reason }) => `${machine}: ${reason}`),
+  );
+}
+
+test("a good file goes to one machine, then to the batches, and changes the key once", async (t) => {
+  const { deploy, lines, files, stored } = await startStory(t, 4);
+  const seen: unknown[] = [];
+  const look = async () => seen.push(files(), await stored());
+  assert.ok(isComplete(await deploy("new", { holding: look })));
+  assert.deepEqual(seen, ["old,new old old old", "old v1 staged"]);
+  assert.deepEqual(lines, ["batch m1", "batch m2,m3", "batch m4", "committed"]);
+  assert.deepEqual([files(), await stored()], ["old,new old,new old,new old,new", "new v2"]);
+});
+
+test("a plan and its dry run write nothing, and name the machines without stages", async (t) => {
+  const { command, join, stored } = await startStory(t, 2);
+  await join("plain", { takesStages: false });
+  const deployment = command();
+  const plan = await deployment.plan({ file });
+  assert.deepEqual([plan.batches, plan.unstaged], [[["m1"], ["m2"]], ["plain"]]);
+  assert.deepEqual([await deployment.refusalOf(plan), await stored()], [undefined, "old v1"]);
+});
+
+test("the dry run finds that the user may write the stage, but not the key", async (t) => {
+  const ci = { password: "pw", read: [""], readWrite: ["rollout-stages/"] };
+  const { command, fixture } = await startStory(t, 1, { users: { root: "pw", ci } });
+  const deployment = command({}, fixture.as("ci").rpc);
+  const refusal = await deployment.refusalOf(await deployment.plan({ file }));
+  assert.equal(refusal?.message, "etcdserver: permission denied");
+});
+
+test("a silent machine stops the plan, unless it is skipped", async (t) => {
+  const { deploy, machines, files } = await startStory(t, 2);
+  await machines["m1"]!.stop(CRASH);
+  await assert.rejects(deploy("new"), { refusal: { kind: "silent", machines: ["m1"] } });
+  assert.ok(isComplete(await deploy("new", {}, { skip: ["m1"] })));
+  assert.equal(files(), "old old,new");
+});
+
+test("a repair begins on the machine where the present file has failed", async (t) => {
+  const { client, deploy, lines } = await startStory(t, 2);
+  await client.put(KEY, "bad:m2");
+  await sleep(3000);
+  assert.ok(isComplete(await deploy("new")));
+  assert.deepEqual(lines, ["batch m2", "batch m1", "committed"]);
+});
+
+test("the key's own file is only waited for", async (t) => {
+  const { deploy, lines, stored } = await startStory(t, 1);
+  assert.ok(isComplete(await deploy("old")));
+  assert.deepEqual([lines, await stored()], [[], "old v1"]);
+});
+
+test("after a failure the failed machine goes back first, and then batch by batch", async (t) => {
+  const { deploy, lines, files, stored } = await startStory(t, 4);
+  let midway = "";
+  const outcome = await deploy("bad:m3", { "returning m2": () => (midway = files()) });
+  assert.deepEqual(problemsOf(outcome), [["m3: check"], []]);
+  assert.deepEqual(lines.slice(2), ["failed m3", "returning m3", "returning m2", "returning m1"]);
+  assert.equal(midway, "old,bad:m3 old,bad:m3 old,bad:m3,old old");
+  assert.equal(files(), "old,bad:m3,old old,bad:m3,old old,bad:m3,old old");
+  assert.equal(await stored(), "old v1");
+});
+
+test("a failure within the hold reaches one machine", async (t) => {
+  const { deploy, machines, files } = await startStory(t, 2);
+  const holding = () => sleep(4000).then(() => (machines["m1"]!.failure = "ill"));
+  const outcome = await deploy("new", { holding }, { pace: { holdMs: 6000 } });
+  assert.deepEqual([outcome.kind, files()], ["undone", "old,new,old old"]);
+});
+
+test("a machine of an earlier batch can still fail, with a reason of any length", async (t) => {
+  const { deploy, machines } = await startStory(t, 2);
+  // A write has the old record and the new one, and a request has no room for two such reasons.
+  const reason = "x".repeat(1e6);
+  const outcome = await deploy("new", { "batch m2": () => (machines["m1"]!.failure = reason) });
+  assert.deepEqual(problemsOf(outcome), [[`m1: ${reason}`], []]);
+});
+
+test("a machine that does not answer times out, and is named as not back", async (t) => {
+  const { deploy, machines, stored } = await startStory(t, 1);
+  machines["m1"]!.isStuck = true;
+  assert.deepEqual(problemsOf(await deploy("new", {}, { pace: { waitMs: 2000 } })), [
+    ["m1: timed out: has not confirmed the staged file"],
+    ["m1: has not confirmed the key's file"],
+  ]);
+  assert.equal(await stored(), "old v1");
+});
+
+test("machines that leave before their turn are dropped, each with one warning", async (t) => {
+  const { deploy, machines, lines } = await startStory(t, 3);
+  const leave = () => Promise.all([machines["m2"]!.stop(LEAVE), machines["m3"]!.stop(CRASH)]);
+  assert.ok(isComplete(await deploy("new", { "batch m1": leave })));
+  assert.deepEqual(lines, ["batch m1", "dropped m2", "dropped m3", "committed"]);
+});
+
+test("the key does not get a file that no machine has tried", async (t) => {
+  const { command, machines, stored } = await startStory(t, 1);
+  const deployment = command();
+  const plan = await deployment.plan({ file });
+  await machines["m1"]!.stop(LEAVE);
+  assert.match(problemsOf(await deployment.run(plan))[0]![0]!, /^m1: left before its turn/);
+  assert.equal(await stored(), "old v1");
+});
+
+for (const [how, reason] of [
+  [LEAVE, GONE],
+  [CRASH, SILENT],
+] as const) {
+  test(`a machine has failed if in its own batch it ${reason}`, async (t) => {
+    const { deploy, machines, files } = await startStory(t, 2);
+    const outcome = await deploy("new", { holding: () => machines["m1"]!.stop(how) });
+    assert.deepEqual(problemsOf(outcome), [[`m1: ${reason}`], [`m1: ${GONE}`]]);
+    assert.equal(files(), "old,new old");
+  });
+}
+
+test("a machine that joins gets the file with the key, and counts for the result", async (t) => {
+  const { deploy, join, files, stored } = await startStory(t, 1);
+  const outcome = await deploy(
+    "bad:late",
+    { batch: () => join("late") },
+    { pace: { waitMs: 5000 } },
+  );
+  assert.deepEqual([outcome.kind, isComplete(outcome)], ["committed", false]);
+  assert.deepEqual([files(), await stored()], ["old,bad:late old,bad:late", "bad:late v2"]);
+});
+
+test("nothing moves after a command was stopped, and another one goes on", async (t) => {
+  const { deploy, lines, files, stored } = await startStory(t, 3);
+  await assert.rejects(deploy("new", { holding: (stop) => stop() }), /canceled/);
+  await sleep(15_000);
+  assert.deepEqual([files(), await stored()], ["old,new old old", "old v1 staged"]);
+  await assert.rejects(deploy("other"), /stageOpen/);
+  assert.ok(isComplete(await deploy()));
+  assert.deepEqual(lines, ["batch m1", "batch m2,m3", "committed"]);
+});
+
+test("a stage that was going back can only be aborted", async (t) => {
+  const { deploy, command, files } = await startStory(t, 2);
+  await assert.rejects(deploy("bad:m2", { returning: (stop) => stop() }), /canceled/);
+  await assert.rejects(deploy(), /stageFailed/);
+  assert.deepEqual(problemsOf(await command().abort()), [[], []]);
+  assert.equal(files(), "old,bad:m2,old old,bad:m2,old");
+  await assert.rejects(command().abort(), /noStage/);
+});
+
+test("an abort takes the stage from a running command, which stops", async (t) => {
+  const { deploy, command, files, stored } = await startStory(t, 2);
+  const { promise, resolve } = Promise.withResolvers<Outcome>();
+  const holding = () => resolve(command().abort());
+  await assert.rejects(deploy("new", { holding }), { changed: "stage" });
+  assert.deepEqual(problemsOf(await promise), [[], []]);
+  assert.deepEqual([files(), await stored()], ["old,new,old old", "old v1"]);
+});
+
+test("of two commands that have planned at the same time, one writes nothing", async (t) => {
+  const { command, files } = await startStory(t, 1);
+  const [first, second] = [command(), command()];
+  const plans = await Promise.all([first.plan({ file }), second.plan({ file: textToBytes("2") })]);
+  const running = first.run(plans[0]);
+  await until(() => files() === "old,new");
+  await assert.rejects(second.run(plans[1]), { changed: "stage" });
+  assert.ok(isComplete(await running));
+});
+
+test("a put ends the stage, and the command with it", async (t) => {
+  const { client, deploy, command, files, stored } = await startStory(t, 2);
+  await assert.rejects(deploy("new", { holding: () => client.put(KEY, "put") }), {
+    changed: "key",
+  });
+  await until(() => files() === "old,new,put old,put");
+  await command().removeEnded();
+  assert.equal(await stored(), "put v2");
+});
+
+test("a trial stays on its machines, can be listed, can grow, and can be completed", async (t) => {
+  const { deploy, fixture, files, stored } = await startStory(t, 3);
+  const trial = (text: string | undefined, name: string) => deploy(text, {}, { machines: [name] });
+  assert.deepEqual(await trial("new", "m2"), { kind: "staged", machines: ["m2"] });
+  assert.deepEqual(await trial(undefined, "m3"), { kind: "staged", machines: ["m2", "m3"] });
+  assert.deepEqual([files(), await stored()], ["old old,new old,new", "old v1 staged"]);
+  const read: Parameters<typeof openStages>[0] = (request) => fixture.rpc.call(kv.range, request);
+  const [open] = await openStages(read, "shop");
+  assert.equal(String(Buffer.from((await filesOfStage(read, open!)).staged!)), "new");
+  assert.ok(isComplete(await deploy()));
+  assert.deepEqual(await openStages(read, ""), []);
+});
+
+for (const [event, machine] of [
+  ["batch m1", "m2"],
+  ["batch m2", "m1"],
+] as const) {
+  test(`a trial fails if ${machine} leaves at the ${event}`, async (t) => {
+    const { deploy, machines } = await startStory(t, 2);
+    const hooks = { [event]: () => machines[machine]!.stop(LEAVE) };
+    const outcome = await deploy("new", hooks, { machines: ["m1", "m2"] });
+    assert.deepEqual(problemsOf(outcome)[0], [`${machine}: ${GONE}`]);
+  });
+}
+
+test("a command waits out an outage that is longer than its calls may take", async (t) => {
+  const { server, deploy } = await startStory(t, 2);
+  const holding = async (): Promise<void> => {
+    await server.kill();
+    await sleep(20_000);
+    await server.restart();
+  };
+  assert.ok(isComplete(await deploy("new", { holding }, { pace: { waitMs: 60_000 } })));
+});
+
+test("writes whose answers are lost are applied once", async (t) => {
+  const { fixture, deploy, lines, stored } = await startStory(t, 2);
+  const { rpc } = fixture;
+  const call = rpc.call.bind(rpc);
+  rpc.call = async (method, request, context) => {
+    if ("compare" in (request as object)) await call(method, request, context);
+    return call(method, request, context);
+  };
+  assert.ok(isComplete(await deploy("new")));
+  assert.deepEqual([lines, await stored()], [["batch m1", "batch m2", "committed"], "new v2"]);
+});
+
+test("a restore to an earlier batch stops the command, and another one goes on", async (t) => {
+  const { server, deploy, stored } = await startStory(t, 2);
+  let snapshot: Promise<Uint8Array>;
+  const hooks = {
+    holding: () => (snapshot = server.snapshot()),
+    "batch m2": async () => server.restore(await snapshot),
+  };
+  await assert.rejects(deploy("new", hooks), { changed: "stage" });
+  assert.ok(isComplete(await deploy()));
+  assert.equal(await stored(), "new v2");
+});

@@ -1,0 +1,129 @@
+/** A real server on virtual time, machines that follow the rule of stages, and commands. */
+import type { TestContext } from "node:test";
+import { startFixture } from "../../../test/lib/clients/fixture.ts";
+import { until } from "../../../test/lib/until.ts";
+import { bytesToText, textToBytes } from "../../common/base/index.ts";
+import { sleep } from "../../common/timers/index.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
+import type { TestOptions } from "../../server/embedded/index.ts";
+import { type Client, kv, rangesOf } from "../core/index.ts";
+import {
+  assignmentOf,
+  decodeStage,
+  fileKeyOf,
+  recordKeyOf,
+  Reporter,
+  stateOf,
+} from "../rollouts/index.ts";
+import { type DeployEvent, Deployment, type Outcome, type Request } from "./index.ts";
+
+export const KEY = "shop/a";
+const SELECTION = { prefix: KEY, isExact: true };
+const PACE = { batch: "2", holdMs: 500, waitMs: 15_000 };
+
+/** A file that contains `bad:NAME` fails on that machine. */
+export class Machine {
+  /** Each file that the machine has taken, in order. */
+  readonly files: string[] = [];
+  /** Makes the present file fail. */
+  failure: string | undefined;
+  /** While this is set, the machine renews its lease and does nothing else. */
+  isStuck = false;
+  #isStopped = false;
+  readonly #reporter: Reporter;
+
+  constructor(rpc: Client, name: string, takesStages: true | undefined) {
+    this.#reporter = new Reporter(rpc, { machine: name, ttlSeconds: 10, onError: () => {} });
+    void (async () => {
+      for (; !this.#isStopped; await sleep(200))
+        if (!this.isStuck) await this.#follow(rpc, name, takesStages).catch(() => {});
+    })();
+  }
+
+  /** Without `withdraw`, the report stays until its lease ends. */
+  stop({ withdraw }: { readonly withdraw: boolean }): Promise<void> {
+    this.#isStopped = true;
+    return this.#reporter.close({ withdraw });
+  }
+
+  async #follow(rpc: Client, name: string, takesStages: true | undefined): Promise<void> {
+    const success = [KEY, recordKeyOf(KEY), fileKeyOf(KEY)].map((key) => ({
+      requestRange: { key: textToBytes(key) },
+    }));
+    const { responses } = await rpc.call(kv.txn, { success });
+    const [key, record, staged] = rangesOf(responses).map(({ kvs }) => kvs[0]);
+    const stage = takesStages && record && decodeStage(record.value);
+    const assignment = assignmentOf(stage, key!.modRevision, name);
+    const isStaged = assignment?.kind === "staged";
+    const file = bytesToText((isStaged ? staged : key)!.value);
+    if (file !== this.files.at(-1)) {
+      this.files.push(file);
+      this.failure = file.includes(`bad:${name}`) ? "check" : undefined;
+    }
+    const keys = [isStaged ? SELECTION : stateOf(SELECTION, [key!])];
+    this.#reporter.set({ name: "f", keys, failure: this.failure, takesStages, assignment });
+  }
+}
+
+/** Called once, at the first event whose line begins with the name. */
+type Hooks = Readonly<Record<string, (stop: () => void) => unknown>>;
+
+/** Such as `batch m2,m3`. */
+function lineOf(event: DeployEvent): string {
+  if ("machine" in event) return `${event.kind} ${event.machine}`;
+  const isList = event.kind === "batch" || event.kind === "returning";
+  return isList ? `${event.kind} ${event.machines}` : event.kind;
+}
+
+/** The key has the file `old`, and so have the machines `m1` to `mCOUNT`. */
+export async function startStory(t: TestContext, count: number, options?: TestOptions) {
+  useVirtualTime(t);
+  const user = options?.users && { user: { name: "root", password: "pw" } };
+  const { server, fixture } = await startFixture(t, options, user);
+  const { client } = fixture;
+  await client.put(KEY, "old");
+  const machines: Record<string, Machine> = {};
+  const keysUnder = async (prefix: string): Promise<string[]> =>
+    (await client.range({ prefix }).toArray()).map(({ key }) => key);
+  const join = async (name: string, { takesStages = true } = {}): Promise<void> => {
+    const machine = (machines[name] = new Machine(fixture.rpc, name, takesStages || undefined));
+    t.after(() => machine.stop({ withdraw: false }));
+    await until(async () => (await keysUnder(`rollout-reports/${name}/`)).length > 0);
+  };
+  await Promise.all(Array.from({ length: count }, (_, i) => join(`m${i + 1}`)));
+  /** The events of all commands, without `waiting` and `holding`. */
+  const lines: string[] = [];
+  const command = (hooks: Hooks = {}, rpc = fixture.rpc): Deployment => {
+    const [left, stop] = [new Map(Object.entries(hooks)), new AbortController()];
+    const onEvent = (event: DeployEvent): void => {
+      const line = lineOf(event);
+      if (line !== "waiting" && line !== "holding") lines.push(line);
+      for (const [start, hook] of left)
+        if (line.startsWith(start) && left.delete(start)) hook(() => stop.abort());
+    };
+    const made = new Deployment(rpc, { key: KEY, timeoutMs: 5000, signal: stop.signal, onEvent });
+    t.after(() => made.close());
+    return made;
+  };
+  /** Without a file, the open stage goes on. */
+  const deploy = async (text?: string, hooks?: Hooks, more: Request = {}): Promise<Outcome> => {
+    const [deployment, file] = [command(hooks), text === undefined ? text : textToBytes(text)];
+    return deployment.run(
+      await deployment.plan({ file, ...more, pace: { ...PACE, ...more.pace } }),
+    );
+  };
+  /** Such as `old,new old`: the files of each machine. */
+  const files = (): string =>
+    Object.values(machines)
+      .map((machine) => machine.files.join())
+      .join(" ");
+  /** The key's value and version, and whether a stage is stored. */
+  const stored = async (): Promise<string> => {
+    const { text, version } = (await client.get(KEY))!;
+    return `${text} v${version}${(await keysUnder("rollout-stages/")).length > 0 ? " staged" : ""}`;
+  };
+  return { server, fixture, client, machines, join, lines, command, deploy, files, stored };
+}
+
+export const isComplete = (outcome: Outcome): boolean =>
+  outcome.kind === "committed" && outcome.rollout.isComplete;
