@@ -47,7 +47,8 @@ export function checked(path: string, markdown: string): string {
 
 /** Throws unless `source` is a URL or a picture in docs/. Vite would run a script in its place. */
 export function checkPicture(from: string, source: string): void {
-  if (source.startsWith("https:")) return;
+  // Without the slashes, Vue would import what follows the scheme as a path.
+  if (source.startsWith("https://")) return;
   const isPlain = /^[\w.][\w./-]*\.(?:png|svg|jpg)$/.test(source);
   if (isPlain && posix.join(posix.dirname(from), source).startsWith("docs/")) return;
   throw new Error(`${from} has the picture ${source}: use a PNG, SVG or JPG file in docs/`);

@@ -37,6 +37,9 @@ test("a page may have alerts and blocks of code, also with the line ends of Wind
 test("a picture must be a picture file of the manual, since the generator imports it", () => {
   for (const source of ["a.js", "a.svg?raw", "a.js#.png", "../../a.png", "/a.png", "%2e%2e/a.png"])
     assert.throws(() => checkPicture("docs/README.md", source), /has the picture/, source);
+  for (const source of ["https:../../a.js", "https:./a.svg?raw", "https:/a.js"])
+    assert.throws(() => checkPicture("docs/README.md", source), /has the picture/, source);
+  checkPicture("README.md", "https://example.com/a.png");
   checkPicture("docs/guides/console.md", "../images/console.png");
   checkPicture("README.md", "docs/images/benchmarks.svg");
 });
