@@ -6,9 +6,11 @@ import { DiskCalls } from "../../../test/reliability/sim/disk-calls.ts";
 import { SimTime } from "../../../test/reliability/sim/member/time.ts";
 import { Prng, retry, type Slices } from "../../common/base/index.ts";
 import type { Commit } from "../bolt/index.ts";
-import { MemoryFiles } from "./memory-files.ts";
+import { MemoryFiles, systemError } from "./memory-files.ts";
 import { PageFile, runSlices } from "./page-file.ts";
 import { FileMiss } from "./slow-reads/file-loader.ts";
+import type { ReadPace } from "./slow-reads/read-pace.ts";
+import { ReadThreads } from "./slow-reads/read-threads.ts";
 import { slowThreads } from "./slow-reads/testkit.ts";
 
 const PAGE = 4096;
@@ -112,4 +114,58 @@ test("a read ahead that a cut overtakes does not fail the pages that remain", as
   await file.shrink(5, { leavesRoom: false });
   assert.equal(extent.state, "dropped");
   assert.equal(await runSlices(file, fillOf(2)), 1);
+});
+
+const BAD_PAGE = 12;
+const BAD_READ_MS = 7000;
+
+/** As a real disk does, it tries a bad sector for seconds before it gives up. */
+class BadSectorFiles extends MemoryFiles {
+  nowMs = 0;
+  blockingFailures = 0;
+
+  override readSync(fd: number, bytes: Uint8Array, position: number): number {
+    if (!hasBadPage(bytes, position)) return super.readSync(fd, bytes, position);
+    this.nowMs += BAD_READ_MS;
+    this.blockingFailures++;
+    throw systemError("EIO", "read", "/pages");
+  }
+
+  override async read(fd: number, bytes: Uint8Array, position: number): Promise<number> {
+    if (hasBadPage(bytes, position)) throw systemError("EIO", "read", "/pages");
+    return super.readSync(fd, bytes, position);
+  }
+}
+
+function hasBadPage({ length }: Uint8Array, position: number): boolean {
+  return position <= BAD_PAGE * PAGE && BAD_PAGE * PAGE < position + length;
+}
+
+/** Reads the pages from 2 up to `end`, in ascending order. */
+async function scanTo(end: number, io: BadSectorFiles, threads: ReadThreads): Promise<void> {
+  const file = await PageFile.open("/pages", { io, cacheBytes: 0, growthBytes: PAGE });
+  await file.write(commitOf({ page: 2, count: PAGES, fill: 1 }));
+  file.useThreads(threads);
+  const fills = new Uint8Array(PAGES).fill(1, 2, end);
+  await runSlices(file, scan({ file, random: new Prng(1), fills }, 2));
+}
+
+test("a bad sector fails a read in a thread only if its page is needed", async () => {
+  await scanTo(BAD_PAGE, new BadSectorFiles(), slowThreads());
+  await assert.rejects(scanTo(PAGES, new BadSectorFiles(), slowThreads()), /input\/output error/);
+});
+
+test("the time of a read ahead that fails counts as time for which the disk blocked", async () => {
+  const io = new BadSectorFiles();
+  let blockedMs = 0;
+  const pace: ReadPace = {
+    mayBlock: () => true,
+    isSlow: () => false,
+    blocked: (_, tookMs) => void (blockedMs += tookMs),
+    loaded() {},
+  };
+  const time = { now: () => io.nowMs, sleep: () => new Promise<void>(() => {}) };
+  await scanTo(BAD_PAGE, io, new ReadThreads({ poolThreads: 48, pace }, time));
+  assert.ok(io.blockingFailures > 0);
+  assert.equal(blockedMs, io.blockingFailures * BAD_READ_MS);
 });

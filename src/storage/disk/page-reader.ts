@@ -269,8 +269,10 @@ export class PageReader implements PageSource {
       }
     } catch (cause) {
       throw new DiskError({ path, offset: offset + done, doing: "read", cause });
+    } finally {
+      // A member outlives a failed read ahead, and a bad sector can take seconds each time.
+      threads?.blocked(begun, length);
     }
-    threads?.blocked(begun, length);
   }
 
   /** Length of a page with its overflow, by its first page. */

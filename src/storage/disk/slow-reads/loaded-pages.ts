@@ -14,8 +14,8 @@ const KEPT_LEAF_BYTES_MAX = 64 * 1024;
 export interface Extent {
   readonly owner: LoadedPages;
   readonly first: number;
-  /** The page after the last one. */
-  readonly end: number;
+  /** The page after the last one. It is lowered if the read ahead fails. */
+  end: number;
   readonly read: () => Promise<void>;
   /** Called when the read has ended, or is no longer needed. */
   readonly listeners: Set<() => void>;
@@ -106,7 +106,8 @@ export class LoadedPages {
     const extents = new Set<Extent>();
     if (this.#isClosed) return extents;
     for (let page = first; page < Math.min(end, limit); page++) {
-      if (!this.#isWritten(page)) extents.add(this.#extents.get(page) ?? this.#add(page, limit));
+      if (this.#isWritten(page)) continue;
+      extents.add(this.#extents.get(page) ?? this.#add(page, limit, end));
     }
     return extents;
   }
@@ -141,12 +142,12 @@ export class LoadedPages {
     this.cut(0);
   }
 
-  #add(first: number, end: number): Extent {
+  #add(first: number, end: number, neededEnd: number = end): Extent {
     const extent: Extent = {
       owner: this,
       first,
       end,
-      read: () => this.#read(extent),
+      read: () => this.#read(extent, neededEnd),
       listeners: new Set(),
       state: "loading",
       holders: 0,
@@ -158,11 +159,16 @@ export class LoadedPages {
     return extent;
   }
 
-  async #read(extent: Extent): Promise<void> {
+  async #read(extent: Extent, neededEnd: number): Promise<void> {
     const { read, file } = this.#options;
     const reading = read(extent.first * file.pageSize, (extent.end - extent.first) * file.pageSize);
     const result = await reading.catch((error: Error) => error);
-    if (extent.state === "loading") settle(extent, result);
+    if (extent.state !== "loading") return;
+    if (!(result instanceof Error) || extent.end <= neededEnd) return settle(extent, result);
+    // The bad sector may lie in a free page. Work that needs one of the further pages misses again.
+    this.#forget(extent, neededEnd);
+    extent.end = neededEnd;
+    await this.#read(extent, neededEnd);
   }
 
   #keep(extent: Extent, bytes: Uint8Array): void {
@@ -178,10 +184,14 @@ export class LoadedPages {
     }
   }
 
-  #drop(extent: Extent): void {
-    for (let page = extent.first; page < extent.end; page++) {
+  #forget(extent: Extent, from: number): void {
+    for (let page = from; page < extent.end; page++) {
       if (this.#extents.get(page) === extent) this.#extents.delete(page);
     }
+  }
+
+  #drop(extent: Extent): void {
+    this.#forget(extent, extent.first);
     this.threads.cancel(extent.read);
     settle(extent, "dropped");
   }
