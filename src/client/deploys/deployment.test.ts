@@ -112,6 +112,15 @@ test("machines that leave before their turn are dropped, each with one warning",
   assert.deepEqual(lines, ["batch m1", "dropped m2", "dropped m3", "committed"]);
 });
 
+test("if the first machine leaves before its turn, another one tries the file alone", async (t) => {
+  const { command, machines, lines } = await startStory(t, 3);
+  const deployment = command();
+  const plan = await deployment.plan({ file, pace: { batch: "100%", holdMs: 0 } });
+  await machines["m1"]!.stop(LEAVE);
+  assert.ok(isComplete(await deployment.run(plan)));
+  assert.deepEqual(lines, ["dropped m1", "batch m2", "batch m3", "committed"]);
+});
+
 test("the key does not get a file that no machine has tried", async (t) => {
   const { command, machines, stored } = await startStory(t, 1);
   const deployment = command();

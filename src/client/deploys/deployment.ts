@@ -136,14 +136,17 @@ export class Deployment {
    */
   async #goForward({ named, batches, isTrial }: Plan): Promise<readonly string[]> {
     let held = named;
-    for (const [index, planned] of batches.entries()) {
+    const [waiting, count] = [[...batches], batches.length];
+    for (let planned = waiting.shift(); planned !== undefined; planned = waiting.shift()) {
       const absent = await this.#hold(held, planned);
       // The user has chosen the machines of a trial, so its success is a claim about each of them.
       if (isTrial && absent.length > 0) throw new BatchFailed(absent);
       const machines = this.#drop(planned, absent);
       if (machines.length === 0) continue;
+      // If the first machine was dropped, another one tries the file alone.
+      if (held.length === 0 && machines.length > 1) waiting.unshift(machines.splice(1));
       await this.#write({ batches: [...this.#stage.batches, machines] });
-      this.#onEvent({ kind: "batch", number: index + 1, count: batches.length, machines });
+      this.#onEvent({ kind: "batch", number: count - waiting.length, count, machines });
       held = isTrial ? namedBy(this.#stage) : machines;
     }
     if (held.length === 0 && batches.length > 0) {
