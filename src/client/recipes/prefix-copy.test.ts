@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { startFixture } from "../../../test/lib/clients/fixture.ts";
+import { test, type TestContext } from "node:test";
+import { clientOf, startFixture } from "../../../test/lib/clients/fixture.ts";
 import { until } from "../../../test/lib/until.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
-import { CODE } from "../../wire/proto/index.ts";
-import { StatusError } from "../core/index.ts";
+import { type api, CODE } from "../../wire/proto/index.ts";
+import { type Client, StatusError } from "../core/index.ts";
 import { fakeClient } from "../core/testkit.ts";
-import { PrefixCopy } from "./prefix-copy.ts";
+import { type FurtherKeys, PrefixCopy } from "./prefix-copy.ts";
 
 test("a refusal that repeats is one change", async (t) => {
   const thirdRead = Promise.withResolvers<void>();
@@ -73,4 +73,72 @@ test("if no prefix is permitted any longer, no stream vouches for the revisions"
   await until(() => all.every((one) => copy.failureOf(one)));
   await sleep(1000);
   assert.ok(sameHistory.aborted);
+});
+
+const exactly = (prefix: string) => ({ prefix, isExact: true });
+
+/** Collects the keys that any call asks for, the values that calls return, and the streams. */
+function spyOn(t: TestContext, rpc: Client) {
+  const [calls, streams] = [t.mock.method(rpc, "call").mock, t.mock.method(rpc, "stream").mock];
+  const answers = () => Promise.all(calls.calls.map(({ result }) => result));
+  return {
+    asked: () =>
+      calls.calls.map((it) => Buffer.from((it.arguments[1] as api.RangeRequest).key).toString()),
+    values: async () =>
+      ((await answers()) as api.RangeResponse[])
+        .flatMap(({ kvs = [] }) => kvs.map(({ value }) => Buffer.from(value).toString()))
+        .filter(Boolean),
+    streams: () => Promise.all(streams.calls.map(({ result }) => result!)),
+  };
+}
+
+test("a change reads no other selection again, but a broken stream does", async (t) => {
+  useVirtualTime(t);
+  const { client, rpc } = (await startFixture(t)).fixture;
+  for (const key of ["key", "a/1", "a/2"]) await client.put(key, key);
+  const spy = spyOn(t, rpc);
+  const all = [exactly("key"), { prefix: "a/" }, exactly("record")];
+  const copy = new PrefixCopy(rpc, all, t.signal, () => {});
+  for (const value of ["r1", "r2"]) {
+    await client.put("record", value);
+    await until(() => copy.under(all[2]!)[0]?.value === value);
+  }
+  const unchanged = async () => (await spy.values()).filter((it) => !it.startsWith("r"));
+  assert.deepEqual(await unchanged(), ["key", "a/1", "a/2"]);
+  await client.delete("a/1");
+  await until(() => copy.under(all[1]!).length === 1);
+  const { sameHistory } = copy;
+  (await spy.streams())[0]!.cancel();
+  await until(() => sameHistory.aborted && !copy.sameHistory.aborted);
+  assert.deepEqual((await unchanged()).slice(3), ["a/2", "key", "a/2"]);
+});
+
+test("a further key is read once, with the keys that name it, and only then", async (t) => {
+  useVirtualTime(t);
+  const {
+    server,
+    fixture: { rpc },
+  } = await startFixture(t);
+  const client = clientOf(t, { endpoint: server.endpoints[0]! });
+  await client.put("file", "large");
+  const [spy, record, file] = [spyOn(t, rpc), exactly("record"), exactly("file")];
+  const isNamed = (under: PrefixCopy["under"]) => under(record)[0]?.value.startsWith("named");
+  const further: FurtherKeys = (under) => (isNamed(under) ? ["file"] : []);
+  const onChange = (): void =>
+    assert.equal(copy.under(file).length, isNamed((one) => copy.under(one)) ? 1 : 0);
+  const copy = new PrefixCopy(rpc, [record], t.signal, onChange, further);
+  const change = async (value: string): Promise<void> => {
+    await client.put("record", value);
+    await until(() => copy.under(record)[0]?.value === value);
+    await sleep(1000);
+  };
+  await change("others");
+  const { sameHistory } = copy;
+  assert.deepEqual([spy.asked().includes("file"), (await spy.streams()).length], [false, 1]);
+  for (const value of ["named 1", "named 2", "others"]) await change(value);
+  assert.equal((await spy.values()).filter((value) => value === "large").length, 1);
+  const calls = spy.asked().length;
+  await client.put("file", "other");
+  await sleep(1000);
+  assert.deepEqual([spy.asked().length, sameHistory.aborted], [calls, false]);
 });
