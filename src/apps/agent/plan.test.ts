@@ -223,3 +223,33 @@ test("a null is an empty list or map, and warns where it is read as text", async
     assert.match(warnings.join("\n"), /^.*:4: services\[0\].metadata.a: a null is read as text.*$/);
   }
 });
+
+const copyWith = (more: string): string => `templates:\n  - {key: a, target: out, ${more}}\n`;
+
+test("stages implies a report, and the address of healthy is one of this host", async () => {
+  const [settings] = await settingsOf(copyWith("stages: true, healthy: {http: ':8080/health'}"));
+  const [{ options, healthySettings }] = settings as [
+    {
+      options: { report: boolean };
+      healthySettings: { target: { url: string }; withinMs: number };
+    },
+  ];
+  assert.deepEqual(
+    [options.report, healthySettings.target.url, healthySettings.withinMs],
+    [true, "http://127.0.0.1:8080/health", 60_000],
+  );
+});
+
+test("a mistake in stages or healthy is refused with the way out", async () => {
+  for (const [text, error] of [
+    [copyWith("stages: true, report: false"), /remove report: false/],
+    ["templates:\n  - {source: t, target: out, stages: true}", /stages needs key/],
+    [copyWith("healthy: {tcp: ':80'}"), /healthy: needs report: true or stages: true/],
+    [copyWith("stages: true, healthy: {http: /health}"), /no port .* as in :8080\/health/],
+    [copyWith("stages: true, healthy: {tcp: true}"), /no port .* as in :8080$/],
+    [copyWith("stages: true, healthy: {grpc: true}"), /no port/],
+    [copyWith("stages: true, healthy: {tcp: ':80', within: 2s}"), /within is too short/],
+    [withCheck("{tcp: true, within: 5s}"), /within: unknown key/],
+  ] as const)
+    assert.match(await errorOf(text), error);
+});
