@@ -141,6 +141,11 @@ export class Group {
     });
   }
 
+  /** See `identityOf` in target.ts. */
+  identityOf(loaded: LoadedTemplate): Promise<string | undefined> {
+    return this.#serially(() => file.identityOf(loaded));
+  }
+
   /**
    * The files whose marker says that a `reload` is pending, or why that is unknown. Rejects if no
    * `reload` may run now.

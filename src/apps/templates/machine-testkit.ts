@@ -1,5 +1,5 @@
 /** A machine that copies one key from a real member, and the stage of that key. */
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Fixture } from "../../../test/lib/clients/fixture.ts";
@@ -36,6 +36,8 @@ export class Machine {
   readonly #t: TestContext;
   readonly #from: Sources;
   readonly #logger: Logger;
+  /** How many reports `says` has returned. */
+  #seen = 0;
 
   constructor(t: TestContext, { rpc }: Fixture, machine = "web1") {
     const set = (file: FileReport): void => {
@@ -75,10 +77,6 @@ export class Machine {
     writeFileSync(join(this.dir, name), text);
   }
 
-  remove(name: string): void {
-    rmSync(join(this.dir, name));
-  }
-
   /** Waits for a report. Resolves with all reports since the last call. */
   async says(wanted: string | RegExp): Promise<string[]> {
     const is = (text = ""): boolean =>
@@ -90,8 +88,6 @@ export class Machine {
     this.#seen = this.reports.length;
     return news;
   }
-
-  #seen = 0;
 
   #load({ healthy, target = "out", ...options }: Options): LoadedTemplate {
     const usual = { key: KEY, stages: true, check: CHECK, reload: RELOAD, delayMs: 5 };

@@ -2,6 +2,7 @@ import { backoffMs } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
 import { Batch, type Outcome } from "./batch.ts";
+import { Claim } from "./claim.ts";
 import type { Group, TargetError } from "./group.ts";
 import { Health, type HealthState } from "./health.ts";
 import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
@@ -16,8 +17,9 @@ const RELOAD_PAUSE_MS = 1_000;
 const BACKOFF = { firstMs: 1_000, maxMs: 30_000 };
 /** How often `close` checks whether the work that it waits for is stuck on the disk. */
 const CLOSING_MS = 100;
-/** How often a runner looks whether one of its files was deleted. */
+/** How often a runner looks whether one of its files was deleted, and renews its claims. */
 const LOOK_MS = 2_000;
+const SHARED = "another agent on this host writes the same file: stop one, or change its target";
 
 /** A template that keeps its file up to date. */
 export interface RunningTemplate {
@@ -99,6 +101,7 @@ class Runner {
   readonly #closing = new AbortController();
   readonly #inputs: ReadonlyMap<LoadedTemplate, Inputs>;
   readonly #healths = new Map<LoadedTemplate, Health>();
+  readonly #claims = new Map<LoadedTemplate, Claim>();
   readonly #batch: Batch;
   /** Why the last write of a group has failed. */
   readonly #failures = new Map<Group, string>();
@@ -125,6 +128,7 @@ class Runner {
     for (const loaded of members) {
       const onHealth = (state: HealthState): void => this.#noteHealth(loaded, state);
       if (loaded.healthy) this.#healths.set(loaded, new Health(loaded.healthy, onHealth));
+      this.#claims.set(loaded, new Claim(() => this.#noteClaim(loaded)));
     }
     this.#reports = new Reports(members, from, (loaded) => this.#conditionOf(loaded));
     this.#plan();
@@ -137,6 +141,7 @@ class Runner {
     return (
       failure ??
       this.#reloadFailure?.message ??
+      (this.#claims.get(loaded)!.isShared ? SHARED : undefined) ??
       (health?.kind === "failed" ? health.summary : undefined) ??
       this.#inputs.get(loaded)!.stageRefusal ??
       this.#shortages.get(loaded)
@@ -146,6 +151,7 @@ class Runner {
   async close(): Promise<void> {
     this.#closing.abort();
     this.#timer?.stop();
+    for (const claim of this.#claims.values()) claim.close();
     await Promise.all(Array.from(this.#healths.values(), (health) => health.close()));
     while (this.#work !== undefined && !this.#isHung)
       await Promise.race([this.#work, sleep(CLOSING_MS)]);
@@ -158,10 +164,12 @@ class Runner {
 
   #conditionOf(loaded: LoadedTemplate): Condition {
     const mayRead = this.#inputs.get(loaded)!.stageRefusal === undefined;
+    // Earlier releases let `rollout` succeed with two agents, so a plain report does not fail.
+    const isStrict = loaded.options.stages || loaded.healthy !== undefined;
     return {
       takesStages: loaded.options.stages ? mayRead : undefined,
       health: this.#healths.get(loaded)?.state,
-      conflict: undefined,
+      conflict: isStrict && this.#claims.get(loaded)!.isShared ? SHARED : undefined,
     };
   }
 
@@ -170,6 +178,17 @@ class Runner {
       const error = this.#batch.masked(state.details);
       this.#logger.warn("the program is not healthy", { target, error });
     } else this.#logger.info("the program is healthy", { target });
+    this.#reports.send();
+  }
+
+  #noteClaim(loaded: LoadedTemplate): void {
+    const { target } = loaded.options;
+    if (this.#claims.get(loaded)!.isShared) this.#logger.warn(SHARED, { target });
+    else {
+      this.#logger.info("no other agent writes the file any longer", { target });
+      // The other agent may have left its own version.
+      this.#writeSoon();
+    }
     this.#reports.send();
   }
 
@@ -201,9 +220,12 @@ class Runner {
 
   async #look(): Promise<void> {
     const missing: LoadedTemplate[] = [];
-    // `missing` rejects only after `close`.
-    for (const group of this.#batch.groups)
+    for (const group of this.#batch.groups) {
+      // These calls reject only after `close`.
       missing.push(...(await group.missing().catch(() => [])));
+      for (const loaded of group.members)
+        this.#claims.get(loaded)!.renew(await group.identityOf(loaded).catch(() => undefined));
+    }
     if (missing.some((loaded) => !this.#missing.has(loaded))) this.#writeSoon();
     this.#missing = new Set(missing);
     this.#looking.dueBy(performance.now() + LOOK_MS);

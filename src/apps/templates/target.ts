@@ -104,6 +104,22 @@ export async function bytesOf(path: string): Promise<Uint8Array | undefined> {
   return (await stateOf(path).catch(() => undefined))?.bytes;
 }
 
+/**
+ * A text that is equal for all links to a target; undefined if its folder cannot be found. It has
+ * the folder's numbers, because containers have different files at one path. It has the path too,
+ * because some file systems give all folders the same numbers.
+ */
+export async function identityOf(loaded: LoadedTemplate): Promise<string | undefined> {
+  try {
+    const { path } = await locate(loaded);
+    const folder = await fs.realpath(dirname(path));
+    const { dev, ino } = await fs.stat(folder, { bigint: true });
+    return `${dev} ${ino} ${join(folder, basename(path))}`;
+  } catch {
+    return undefined;
+  }
+}
+
 export function isMissing(path: string): Promise<boolean> {
   return fs.stat(path).then(
     () => false,
