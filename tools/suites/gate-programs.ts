@@ -24,6 +24,7 @@ const PROGRAMS = [
   "jq",
   "mvn",
   "nft",
+  "nginx",
   "prometheus",
   "strace",
   "vde_switch",

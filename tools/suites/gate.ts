@@ -40,6 +40,7 @@ const REAL: readonly string[] = [
   "recipes",
   "members-file",
   "rollout",
+  "stages",
   "failover --quick",
   "cuts --any-speed",
   "links --programs quord --mbit 20",

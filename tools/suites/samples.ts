@@ -19,6 +19,7 @@ export const SAMPLES: readonly string[] = [
   "console --quick --server quord --only ^(safety|keys|folder):",
   "site --quick",
   "tutorials",
+  "stages --no-java --only ^a.(good|file.that.(nginx|becomes))",
   "deploy --quick",
   "cli --quick --server quord --scenario ^(keys|transactions|examples)$",
   "backup --quick --seed 1",

@@ -3,16 +3,13 @@
  * and Spring Boot programs, with TLS and users, and judges the status of `quordctl rollout`.
  * `--only` chooses scenarios by name. With `--no-java`, a copy of the file stands for each program.
  */
-import { cpSync } from "node:fs";
-import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { runCommand, say, skip } from "../../lib/cluster/command.ts";
-import { librariesOf } from "../applications/java.ts";
-import { freshDir } from "../../lib/processes.ts";
 import { findProgram } from "../../lib/system-programs.ts";
 import { SecureCluster } from "../applications/secure-cluster.ts";
 import { Deployment } from "./deployment.ts";
 import { SCENARIOS } from "./scenarios.ts";
+import { buildShop } from "./shop.ts";
 import { SPRING_SCENARIOS } from "./spring.ts";
 
 const { values } = parseArgs({
@@ -35,10 +32,3 @@ await runCommand("rollout", async () => {
   }
   return [];
 });
-
-/** Compiles a copy of the Spring Boot program, and returns its class path. */
-async function buildShop(): Promise<string> {
-  const folder = freshDir();
-  cpSync(join(import.meta.dirname, "shop"), folder, { recursive: true });
-  return `${join(folder, "target/classes")}:${await librariesOf(folder, "compile")}`;
-}
