@@ -12,7 +12,7 @@ import { TURN_STAGES_ON } from "./plan-view.ts";
 import { stageSentences } from "./stage-view.ts";
 import type { Task } from "./task.ts";
 
-/** Of more unknown names, only the first ones get a suggestion. */
+/** How many unknown names get a suggestion, and how many other keys are listed. */
 const SUGGESTIONS_MAX = 5;
 const TURN_REPORTS_ON =
   'An agent reports if its entry for the key has "stages: true". With only "report: true", it ' +
@@ -34,14 +34,14 @@ export async function refusalAdvice(
     case "keyMissing":
       return [
         `the key ${name} does not exist`,
-        ...(await keyHints(read, key)),
-        "A machine needs a file to go back to, so the first file of a new key is stored with put:",
+        ...(await keyHints(ctl, read, task)),
+        "If the key is new, store its first file with put. Machines need one to go back to:",
         put,
       ];
     case "noMachines":
       return [
         `no machine reports on ${name}`,
-        ...(await keyHints(read, key)),
+        ...(await keyHints(ctl, read, task)),
         ...(path === undefined
           ? ["Start the agents, or undo the stage:", commandLine(ctl, "deploy", [key], "--abort")]
           : ["To change the key without trying the file on a machine:", put]),
@@ -111,18 +111,27 @@ async function machinesAdvice(
 }
 
 /** The same deployment without these machines. */
-function skipLine(ctl: Ctl, { key, path, request }: Task, machines: readonly string[]): string {
-  const { pace = {}, skip = [], machines: wanted } = request;
-  const list = (names: readonly string[]): string => shellWord(names.join(","));
-  const others = wanted?.filter((machine) => !machines.includes(machine));
+function skipLine(ctl: Ctl, task: Task, left: readonly string[]): string {
+  const { skip = [], machines: wanted } = task.request;
+  const others = wanted?.filter((machine) => !left.includes(machine));
+  // Without --machines, a trial would become a deployment to all.
+  const machines = others?.length === 0 ? ["OTHER"] : others;
+  const request = { ...task.request, machines, skip: [...skip, ...left] };
+  return deployLine(ctl, { ...task, request });
+}
+
+/** The command for a task. It lacks `--yes`, so that it shows its plan and asks. */
+function deployLine(ctl: Ctl, { key, path, request, isDryRun, keysOnly }: Task): string {
+  const { pace = {}, skip = [], machines } = request;
   const flags = [
     path === undefined && "--continue",
     pace.batch !== undefined && `--batch ${pace.batch}`,
     pace.holdMs !== undefined && `--hold ${formatDuration(pace.holdMs)}`,
     pace.waitMs !== undefined && `--wait ${formatDuration(pace.waitMs)}`,
-    // Without --machines, a trial would become a deployment to all.
-    others !== undefined && `--machines ${others.length > 0 ? list(others) : "OTHER"}`,
-    `--skip ${list([...skip, ...machines])}`,
+    machines !== undefined && `--machines ${shellWord(machines.join())}`,
+    skip.length > 0 && `--skip ${shellWord(skip.join())}`,
+    keysOnly && "--keys-only",
+    isDryRun && "--dry-run",
   ];
   const operands = path === undefined ? [key] : [key, path === "-" ? "FILE" : path];
   return commandLine(ctl, "deploy", operands, ...flags.filter((flag) => flag !== false));
@@ -149,18 +158,18 @@ function machineHints(unknown: readonly string[], known: readonly string[]): str
   return known.length > 0 ? [`These report: ${namesOf(known)}`] : [];
 }
 
-async function keyHints(read: Read, key: string): Promise<string[]> {
+async function keyHints(ctl: Ctl, read: Read, task: Task): Promise<string[]> {
+  const { key } = task;
   const followed = await followedKeys(read).catch((): string[] => []);
   if (followed.includes(key)) return [];
   const sameFile = followed.filter((other) => posix.basename(other) === posix.basename(key));
-  const near = [...new Set([...similarNames(key, followed), ...sameFile])];
-  const listed = (keys: readonly string[]): string => namesOf(keys.map(quoteText), SUGGESTIONS_MAX);
-  if (near.length > 0)
-    return [`Did you mean ${listed(near)}? Machines report on that.`, TURN_REPORTS_ON];
-  return [
-    ...(followed.length > 0 ? [`Machines report on ${listed(followed)}.`] : []),
-    TURN_REPORTS_ON,
-  ];
+  const [near] = [...similarNames(key, followed), ...sameFile];
+  if (near !== undefined) {
+    const question = `Did you mean ${quoteText(near)}? Machines report on that key:`;
+    return [question, deployLine(ctl, { ...task, key: near }), TURN_REPORTS_ON];
+  }
+  const keys = namesOf(followed.map(quoteText), SUGGESTIONS_MAX);
+  return [...(keys === "" ? [] : [`Machines report on ${keys}.`]), TURN_REPORTS_ON];
 }
 
 /** `nearestNames` is made for flags, and expects names in lower case and without underscores. */

@@ -45,10 +45,14 @@ class Command {
 
 process.setMaxListeners(0);
 
-async function start(t: TestContext, names = "web1 web2 web3", options?: TestOptions) {
+function start(t: TestContext, names = "web1 web2 web3", options?: TestOptions) {
   useVirtualTime(t);
+  return startInRealTime(t, names, options);
+}
+
+async function startInRealTime(t: TestContext, names: string, options?: TestOptions) {
   const user = options?.users && { user: { name: "root", password: "pw" } };
-  const { fixture } = await startFixture(t, options, user);
+  const { server, fixture } = await startFixture(t, options, { ...user, timeoutMs: 60_000 });
   const { client, rpc } = fixture;
   await client.put(KEY, OLD);
   const join = async (name: string, more: Partial<MachineOptions> = {}): Promise<Machine> => {
@@ -71,7 +75,7 @@ async function start(t: TestContext, names = "web1 web2 web3", options?: TestOpt
   const value = async (): Promise<string | undefined> => (await client.get(KEY))?.text;
   const stageKeys = async (): Promise<number> =>
     (await client.range({ prefix: "rollout-stages/" }).toArray()).length;
-  return { client, machines, join, begin, deploying, deploy, said, value, stageKeys };
+  return { server, client, machines, join, begin, deploying, deploy, said, value, stageKeys };
 }
 
 /** Lines of advice are wrapped, so any white space matches any other. */
@@ -216,6 +220,14 @@ test("a stage that was interrupted while it was undone can only be aborted", asy
   assertHas(await said(`rollout ${KEY}`), "It is being undone: web1: bad");
 });
 
+test("an outage that outlasts --wait stops the command, which says how to go on", async (t) => {
+  const { deploying, server } = await start(t, "web1");
+  const running = deploying(NEW, "--hold=1h --wait=5s --command-timeout=5s");
+  await running.shows("holding");
+  await server.close();
+  assertHas(await running.ended, "1 changed", "The stage stays", CONTINUE, ABORT, "Error: ");
+});
+
 test("a put ends the stage, whose keys the command then removes", async (t) => {
   const { deploying, deploy, said, client, stageKeys } = await start(t, "web1");
   const running = deploying(NEW, "--hold=1h");
@@ -248,7 +260,7 @@ test("a failure of a machine without stages says that the key has changed", asyn
 
 test("a mistyped key or machine gets a similar name", async (t) => {
   const { deploy, client } = await start(t);
-  const meant = `Did you mean "${KEY}"?`;
+  const meant = `Did you mean "${KEY}"? Machines report on that key: quordctl deploy ${KEY} FILE`;
   assertHas(await deploy(NEW, "", "shop/app.yml"), "1 Error: the key", "does not exist", meant);
   await client.put("test/app.yaml", OLD);
   assertHas(await deploy(NEW, "", "test/app.yaml"), "no machine reports", meant, "report: true");
@@ -271,7 +283,8 @@ test("a machine that is silent, or may not read the stage, must be skipped", asy
 });
 
 test("a policy refuses a file before any machine gets it, and admits one that fits", async (t) => {
-  const { deploy, client, machines } = await start(t, "web1");
+  // Virtual time would not wait for the thread that checks schemas.
+  const { deploy, client, machines } = await startInRealTime(t, "web1");
   const workers = {
     type: "object",
     required: ["workers"],
