@@ -22,7 +22,11 @@ const COLUMNS: readonly Column<RolloutRow>[] = [
     title: "Since",
     cell: ({ ageMs }) => ageMs !== undefined && <Time value={Date.now() - ageMs} />,
   },
-  { title: "File or program", cell: ({ name }) => <Text value={name} charactersMax={200} /> },
+  {
+    title: "File or program",
+    isOptional: true,
+    cell: ({ name }) => <Text value={name} charactersMax={200} />,
+  },
   { title: "Reason", cell: ({ reason }) => reason && <Text value={reason} charactersMax={300} /> },
 ];
 

@@ -82,13 +82,12 @@ export function DeleteKeyDialog({
   );
 }
 
-export function DeletePrefixDialog({
-  prefix,
-  onClose,
-}: {
-  prefix: Uint8Array;
-  onClose: () => void;
-}) {
+interface PrefixProps {
+  readonly prefix: Uint8Array;
+  readonly onClose: () => void;
+}
+
+export function DeletePrefixDialog({ prefix, onClose }: PrefixProps) {
   const load = useLoad((signal) => getJson<PrefixAnswer>("/api/prefix", { prefix }, signal), []);
   const [typed, setTyped] = useState("");
   const [guard, setGuard] = useState<"values" | "names">("values");

@@ -3,7 +3,7 @@ import { StatusError } from "../../../../client/core/index.ts";
 import { sourceOf, timesOf } from "../../../../client/history/index.ts";
 import { type MachineRow, readRows } from "../../../../client/rollouts/index.ts";
 import type { ApiRequest } from "../request.ts";
-import type { RolloutAnswer, RolloutRow } from "./rollout-types.ts";
+import type { RolloutAnswer, RolloutRow, RolloutState } from "./rollout-types.ts";
 import { awaitedRevisionOf, sinceOf } from "./since.ts";
 import { getStages, readOf, textIn } from "./stages.ts";
 
@@ -16,12 +16,10 @@ export async function getRollout(request: ApiRequest): Promise<RolloutAnswer> {
   const aborted = request.aborts.resultsOf(request.principal, name);
   const stages = await getStages(request);
   const found = await readRows(readOf(request), name).catch(ifForbidden);
-  const {
-    failed = [],
-    behind = [],
-    staged = [],
-    current = [],
-  } = Object.groupBy(found?.rows ?? [], ({ state }) => state);
+  const rowsOf = (wanted: RolloutState): MachineRow[] =>
+    found?.rows.filter(({ state }) => state === wanted) ?? [];
+  const [failed, behind] = [rowsOf("failed"), rowsOf("behind")];
+  const [staged, current] = [rowsOf("staged"), rowsOf("current")];
   const rows = [...failed, ...behind, ...staged, ...current].slice(0, ROWS_MAX);
   return {
     counts: {

@@ -22,8 +22,8 @@ export function awaitedRevisionOf({ state, reason }: MachineRow): number | undef
 }
 
 /**
- * A state begins before its report is stored. `current` and `staged` also begin after the key's last
- * change. If the machine names another time, the time of the report takes its place.
+ * A state begins before its report is stored. `current` and `staged` also begin after the key's
+ * last change. If the machine names another time, the time of the report takes its place.
  */
 export function sinceOf(
   { state, since }: Pick<MachineRow, "state" | "since">,
