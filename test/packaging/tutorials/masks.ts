@@ -12,6 +12,8 @@ const VARYING: readonly RegExp[] = [
   /(?<="revision":)\d+/g,
   /(?<=runs 3\.5\.)\d+/g,
   /(?<= )\/\S*(?=\/(web\d|m1\.data))/g,
+  // `deploy` prints this line only if it reads the reports before the machine has finished.
+  /^ {2}waiting for web\d .*\n/gm,
   /^bash: line \d+: +\d+ (Killed|Terminated) .*\n/gm,
 ];
 
