@@ -55,8 +55,8 @@ interface Listing {
 /**
  * A watched copy of some prefixes and single keys. It always shows the state of one revision. Each
  * prefix has its own watch, and two watches get the parts of one transaction at different times. So
- * with several prefixes, events are not applied: a change makes the copy ask for all prefixes at one
- * revision, and read those again that have changed. After a broken stream, it reads all of them.
+ * with several prefixes, events are not applied: a change makes the copy ask about all of them at
+ * one revision, and read again those that have changed. After a broken stream, it reads them all.
  * A prefix that the user may not read fails by itself, and the others are still followed.
  */
 export class PrefixCopy {
@@ -230,7 +230,8 @@ export class PrefixCopy {
     };
     const [range, earlier] = [rangeOfSelection(one), listing.earlier.get(one)];
     if (earlier !== undefined && earlier.size > 0) {
-      // If no key is newer and they are as many, none was written or deleted. `count` ignores filters.
+      // If no key is newer and they are as many, none was written or deleted. The filter does not
+      // affect `count`.
       const newer = { minModRevision: this.#listedRevision + 1, keysOnly: true, limit: 1 };
       const { kvs, count } = await read({ ...range, ...newer });
       if (kvs.length === 0 && count === earlier.size) return earlier;
