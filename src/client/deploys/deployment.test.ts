@@ -47,6 +47,24 @@ test("the dry run finds that the user may write the stage, but not the key", asy
   assert.equal(refusal?.message, "etcdserver: permission denied");
 });
 
+test("the dry run asks the key's policy also for a user who only reads", async (t) => {
+  const users = { root: "pw", ci: { password: "pw", read: [""] } };
+  const { client, command, fixture } = await startStory(t, 1, { users });
+  const policy = { version: 1, prefix: "shop/", maxBytes: 100 };
+  await client.put("quord-policies/shop", JSON.stringify(policy));
+  const deployment = command({}, fixture.as("ci").rpc);
+  const refusal = await deployment.refusalOf(await deployment.plan({ file: new Uint8Array(200) }));
+  assert.match(refusal!.message, /policy/);
+});
+
+test("the dry run finds that the last write is too large with the machines' names", async (t) => {
+  const { command, join } = await startStory(t, 0);
+  await join("m".repeat(2000));
+  const deployment = command();
+  const plan = await deployment.plan({ file: new Uint8Array(1.5 * 2 ** 20 - 1000) });
+  assert.equal((await deployment.refusalOf(plan))?.message, "etcdserver: request is too large");
+});
+
 test("a silent machine stops the plan, unless it is skipped", async (t) => {
   const { deploy, machines, files } = await startStory(t, 2);
   await machines["m1"]!.stop(CRASH);

@@ -76,8 +76,8 @@ export class Deployment {
   }
 
   /** Why the cluster would refuse the plan's writes, such as for a policy. Writes nothing. */
-  refusalOf({ stage, file }: Plan): Promise<StatusError | undefined> {
-    return this.#keys.refusalOf(stage, file);
+  refusalOf({ stage, batches, file }: Plan): Promise<StatusError | undefined> {
+    return this.#keys.refusalOf({ ...stage, batches: [...stage.batches, ...batches] }, file);
   }
 
   /** Carries out the result of `plan`. */

@@ -1,6 +1,6 @@
 import { anyTextToBytes, equalBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
-import { rangesOf, type StatusError } from "../core/index.ts";
+import { rangesOf, StatusError } from "../core/index.ts";
 import { dryRun } from "../history/index.ts";
 import { decodeStage, encodeStage, fileKeyOf, recordKeyOf, type Stage } from "../rollouts/index.ts";
 import type { Calls } from "./calls.ts";
@@ -65,14 +65,21 @@ export class StageKeys {
     if (!isSame(record?.value, this.#record)) throw new StageEnded("stage");
   }
 
-  /** Why the cluster would refuse the stage, or the put at its end. Writes nothing. */
+  /**
+   * Why the cluster would refuse the stage, or the put at its end. `stage` is the last record,
+   * because the request with that put contains it. Writes nothing.
+   */
   refusalOf(stage: Stage, file: Uint8Array): Promise<StatusError | undefined> {
     const { client, limits, send } = this.#calls;
     return dryRun(
       { call: (method, request) => client.call(method, request, limits()) },
       async (ask) => {
-        await ask({ success: this.#puts(encodeStage(stage), file) });
-        await ask({ success: this.#commits(file) });
+        const record = encodeStage(stage);
+        // The key's policies also answer a user who only reads. The next question is then denied.
+        await ask({ success: this.#puts(record, file) }).catch((error) => {
+          if (!(error instanceof StatusError && error.is("permissionDenied"))) throw error;
+        });
+        await ask({ compare: this.#sameKeyAnd(record), success: this.#commits(file) });
         // etcd has no dry run, but checks the permissions for a branch that it does not take.
         const never = { key: this.#key, target: VERSION, result: LESS, version: 0 };
         // quord's policies check that branch too, so its put has no value that they could refuse.
@@ -105,7 +112,7 @@ export class StageKeys {
 
   /** Removes the stage, also one that a write of the key has ended, unless its record has changed. */
   async remove(): Promise<void> {
-    const request = { compare: [this.#sameRecord()], success: this.#deletes() };
+    const request = { compare: [this.#sameRecord(this.#record)], success: this.#deletes() };
     const { succeeded } = await this.#calls.persist(() => this.#calls.send(request));
     if (succeeded) return;
     const { key, record } = await this.#read({ hasFiles: false });
@@ -126,14 +133,18 @@ export class StageKeys {
 
   /** Resolves to the new revision, or to undefined if the key or the record has changed. */
   async #change(success: readonly Init<api.RequestOp>[]): Promise<number | undefined> {
-    const sameKey = { key: this.#key, target: MOD, result: EQUAL, modRevision: this.#base };
-    const request = { compare: [sameKey, this.#sameRecord()], success };
+    const request = { compare: this.#sameKeyAnd(this.#record), success };
     const { succeeded, header } = await this.#calls.persist(() => this.#calls.send(request));
     return succeeded ? header.revision : undefined;
   }
 
-  #sameRecord(): Init<api.Compare> {
-    const [key, value] = [this.#recordKey, this.#record];
+  #sameKeyAnd(record: Uint8Array | undefined): Init<api.Compare>[] {
+    const sameKey = { key: this.#key, target: MOD, result: EQUAL, modRevision: this.#base };
+    return [sameKey, this.#sameRecord(record)];
+  }
+
+  #sameRecord(value: Uint8Array | undefined): Init<api.Compare> {
+    const key = this.#recordKey;
     if (value === undefined) return { key, target: VERSION, result: EQUAL, version: 0 };
     return { key, target: VALUE, result: EQUAL, value };
   }
