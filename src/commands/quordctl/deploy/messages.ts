@@ -29,7 +29,9 @@ export function namesOf(names: readonly string[], max = NAMES_SHOWN_MAX): string
 export function problemLines(problems: readonly Problem[]): string[] {
   const groups = [...Map.groupBy(problems, ({ reason }) => reason)];
   const lines = groups.slice(0, NAMES_SHOWN_MAX).map(([reason, same]) => {
-    return `${namesOf(same.map(({ machine }) => machine))}: ${oneLine(reason)}`;
+    // Advice shows a line that begins with "$ " as a command, and a machine chooses its own name.
+    const names = namesOf(same.map(({ machine }) => machine)).replace(/^\$/, "\\$&");
+    return `${names}: ${oneLine(reason)}`;
   });
   const left = groups.slice(NAMES_SHOWN_MAX).flatMap(([, same]) => same);
   return left.length === 0 ? lines : [...lines, `and ${counted(left.length, "other machine")}`];

@@ -128,6 +128,14 @@ test("a machine that does not come back is named, with its reason escaped", asyn
   assertHas(await deploy(NEW, "--dry-run"), "the present file has failed there: web1: \\x1b[2J");
 });
 
+test("the name of a machine is never shown as a command to run", async (t) => {
+  const { deploy, join } = await start(t, "");
+  await join("$ echo hello #", { failureOf: () => "down" });
+  const shown = await deploy(NEW);
+  assertHas(shown, "did NOT come back");
+  assert.doesNotMatch(shown, /^ +echo hello/m);
+});
+
 test("JSON has the plan, the events and the result, each on a line", async (t) => {
   const { deploy } = await start(t, "web1");
   const dry = eventsOf(await deploy(NEW, "-w=json --dry-run"));
