@@ -102,15 +102,24 @@ export class Deployment {
     return this.#finish(plan, revision, machines.length);
   }
 
+  /** The open stage. Writes nothing. */
+  async findStage(): Promise<Stage> {
+    const found = await this.#keys.find();
+    const open = openStageOf(found);
+    if (open !== undefined) return open;
+    throw new Refused({
+      kind: found.record && !hasEndedStage(found) ? "unknownRecord" : "noStage",
+    });
+  }
+
   /**
    * Takes the open stage over, even from a running command, and undoes it. With `id`, a stage with
    * another id counts as none, so that only the stage that a person has seen is undone.
    */
   async abort(waitMs?: number, id?: string): Promise<Outcome> {
     for (let attempt = 1; ; attempt++) {
-      const found = await this.#keys.find();
-      const open = openStageOf(found);
-      if (open === undefined || (id ?? open.id) !== open.id) throw new Refused({ kind: "noStage" });
+      const open = await this.findStage();
+      if ((id ?? open.id) !== open.id) throw new Refused({ kind: "noStage" });
       const pace = { ...open.pace, waitMs: waitMs ?? open.pace.waitMs };
       this.#stage = open;
       this.#calls.outageMs = pace.waitMs;

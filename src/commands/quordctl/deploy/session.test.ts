@@ -192,6 +192,13 @@ test("--abort asks, and succeeds only if all machines come back", async (t) => {
   assertHas(shown, "1 A stage", "not all machines are back", "web1: has not confirmed");
 });
 
+test("--abort does not remove a record of another version", async (t) => {
+  const { said, client, stageKeys } = await start(t, "");
+  await client.put(`rollout-stages/${KEY}/stage`, '{"Version":2}');
+  assertHas(await said(`deploy ${KEY} --abort --yes`), "1 Error:", "no stage that this quordctl");
+  assert.equal(await stageKeys(), 1);
+});
+
 test("--abort leaves a stage alone that was opened during its question", async (t) => {
   const { deploy, begin, client, stageKeys } = await start(t, "web1");
   await deploy(NEW, "--machines=web1");

@@ -4,7 +4,6 @@
  * `permissions.ts` and `endings.ts` word the last message, with the parts in `messages.ts`.
  * `rollout-view.ts` and `stage-view.ts` also serve `quordctl rollout`.
  */
-import { anyTextToBytes } from "../../../common/base/index.ts";
 import { type Advice, EXIT, Exit } from "../../../common/command-line/index.ts";
 import {
   type Client,
@@ -22,7 +21,7 @@ import {
   StageEnded,
 } from "../../../client/deploys/index.ts";
 import type { Read, Source } from "../../../client/history/index.ts";
-import { decodeStage, recordKeyOf, type Stage } from "../../../client/rollouts/index.ts";
+import type { Stage } from "../../../client/rollouts/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { aborted, interrupts } from "../interrupts.ts";
 import { reasonOf } from "../rollback/failures.ts";
@@ -96,7 +95,7 @@ class Session {
 
   async #abort(): Promise<void> {
     const { key, isDryRun, request } = this.#task;
-    const stage = (this.#foundStage = await this.#findStage());
+    const stage = (this.#foundStage = await this.#deployment.findStage());
     this.#display.json("plan", { abort: true, ...stageJson({ key, stage }) });
     for (const line of stageLines({ key, stage })) this.#display.line(line);
     if (isDryRun) return this.#endDryRun();
@@ -108,17 +107,6 @@ class Session {
       throw error instanceof Refused ? new StageEnded("stage") : error;
     });
     this.#end(outcome);
-  }
-
-  /** Rejects with `Refused` unless a stage is open. */
-  async #findStage(): Promise<Stage> {
-    const { key } = this.#task;
-    const [record] = (await this.#read({ key: anyTextToBytes(recordKeyOf(key)) })).kvs;
-    const [present] = (await this.#read({ key: anyTextToBytes(key), keysOnly: true })).kvs;
-    const stage = record && decodeStage(record.value);
-    if (record && !stage) throw new Refused({ kind: "unknownRecord" });
-    if (!stage || stage.base !== present?.modRevision) throw new Refused({ kind: "noStage" });
-    return stage;
   }
 
   /** A dry run may be a review by a user who only reads, so a missing permission only warns. */
