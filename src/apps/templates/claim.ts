@@ -1,92 +1,54 @@
 /**
- * Finds out whether another agent on this host writes the same file.
+ * Finds out whether another agent writes the same file.
  *
- * The first agent listens on a socket that is named after the file. Each other agent finds the name
- * taken, and stays connected to that socket. So an agent has a connection exactly while there is
- * another one. The name is in no file system, and the kernel ends both name and connections with
- * their process. Nothing is ever sent.
+ * An agent makes the marker `agent` beside the file, and makes it anew whenever it finds that of
+ * another agent. So an agent that is alone only reads, and two agents keep replacing each other's
+ * marker. The marker of a killed agent needs no cleanup. A lock or a named socket would not do,
+ * because a user who may not write the folder could hold it, and so make a deployment fail.
  */
-import { createHash } from "node:crypto";
-import { connect, createServer, type Server, type Socket } from "node:net";
-import { system } from "../../common/system/index.ts";
+import type { LoadedTemplate } from "./options.ts";
+import { locate, remark, stampOf } from "./target.ts";
 
-/** Further connections are closed at once, so their agents notice the others only briefly. */
-const OTHERS_MAX = 64;
+/** A file is shared if the marker was replaced before `REPLACED_MIN` of the last `LOOKS` looks. */
+const LOOKS = 4;
+/** A single replacement may come from a SIGHUP, or from a tool that copies the folder. */
+const REPLACED_MIN = 2;
 
-/** The names that this process listens on. During a SIGHUP, two of its parts may have one file. */
-const ownNames = new Set<string>();
-
-/** One agent's claim to one file. It keeps nobody from writing, and never fails. */
+/** One agent's claim to one file. It keeps nobody from writing. */
 export class Claim {
-  readonly #onChange: () => void;
-  #name: string | undefined;
-  /** The socket that listens on the name, or the one that is connected to it. */
-  #server: Server | undefined;
-  #client: Socket | undefined;
-  readonly #others = new Set<Socket>();
-  #isClosed = false;
+  readonly #loaded: LoadedTemplate;
+  /** That of the marker which this agent has made; undefined if it could not make one. */
+  #stamp: number | undefined;
+  #wasReplaced: readonly boolean[] = [];
 
-  /** `onChange` is called when `isShared` has changed. */
-  constructor(onChange: () => void) {
-    this.#onChange = onChange;
-  }
-
-  get isShared(): boolean {
-    return this.#others.size > 0;
+  constructor(loaded: LoadedTemplate) {
+    this.#loaded = loaded;
   }
 
   /**
-   * Claims the file of this identity, or none. Call this regularly, since the identity may change,
-   * and the agent that listens may end.
+   * Whether a second agent fails the file's report. Only such a file gets a first marker, so the
+   * folders and reports of earlier releases stay as they are.
    */
-  renew(identity: string | undefined): void {
-    const name = identity === undefined ? undefined : nameOf(identity);
-    if (name !== this.#name) this.#release();
-    this.#name = name;
-    if (name === undefined || this.#isClosed || this.#client || ownNames.has(name)) return;
-    const server = createServer((socket) => this.#add(socket)).unref();
-    server.maxConnections = OTHERS_MAX;
-    server.on("error", ({ code }: NodeJS.ErrnoException) => {
-      // A connection that cannot be accepted does not affect the name.
-      if (server.listening || server !== this.#server) return;
-      this.#release();
-      if (code === "EADDRINUSE") this.#connect(name);
-    });
-    ownNames.add(name);
-    this.#server = server.listen({ path: name, exclusive: true });
+  get isStrict(): boolean {
+    return this.#loaded.options.stages === true || this.#loaded.healthy !== undefined;
   }
 
-  close(): void {
-    this.#isClosed = true;
-    this.#release();
+  get isShared(): boolean {
+    return this.#wasReplaced.filter(Boolean).length >= REPLACED_MIN;
   }
 
-  #connect(name: string): void {
-    const socket = (this.#client = connect({ path: name }).unref());
-    socket.on("connect", () => this.#add(socket)).on("error", () => {});
-    socket.on("close", () => {
-      if (this.#client === socket) this.#client = undefined;
-    });
+  /** Call this regularly. It never rejects, since the next write reports an unusable folder. */
+  async renew(): Promise<void> {
+    const wasReplaced = await this.#takeMarker().catch(() => false);
+    this.#wasReplaced = [...this.#wasReplaced, wasReplaced].slice(-LOOKS);
   }
 
-  #add(socket: Socket): void {
-    socket.on("error", () => {}).unref();
-    socket.resume().on("close", () => {
-      this.#others.delete(socket);
-      if (this.#others.size === 0 && !this.#isClosed) this.#onChange();
-    });
-    if (this.#others.add(socket).size === 1) this.#onChange();
+  /** Resolves with whether somebody has replaced this agent's marker. */
+  async #takeMarker(): Promise<boolean> {
+    const { path } = await locate(this.#loaded);
+    const [own, found] = [this.#stamp, await stampOf(path, "agent")];
+    if (found === undefined ? !this.isStrict : found === own) return false;
+    this.#stamp = await remark(path, "agent").catch(() => undefined);
+    return own !== undefined && found !== undefined;
   }
-
-  #release(): void {
-    if (this.#server !== undefined) ownNames.delete(this.#name!);
-    this.#server?.close();
-    for (const socket of [this.#client, ...this.#others]) socket?.destroy();
-    this.#server = this.#client = undefined;
-  }
-}
-
-function nameOf(identity: string): string | undefined {
-  const hash = createHash("sha256").update(identity).digest("hex");
-  return system.socketNamespace && `${system.socketNamespace}quord-target-${hash}`;
 }

@@ -5,6 +5,7 @@ import { equalBytes, systemErrorText } from "../../common/base/index.ts";
 import { syncFolderOf } from "../../common/files/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { runCommand } from "../shared/index.ts";
+import type { Claim } from "./claim.ts";
 import { withoutSecrets } from "./files.ts";
 import type { Reading } from "./inputs.ts";
 import { FILE_MARK, type LoadedTemplate } from "./options.ts";
@@ -141,9 +142,9 @@ export class Group {
     });
   }
 
-  /** See `identityOf` in target.ts. */
-  identityOf(loaded: LoadedTemplate): Promise<string | undefined> {
-    return this.#serially(() => file.identityOf(loaded));
+  /** Renews the claim to a member's file, in turn with the other calls on the disk. */
+  renew(claim: Claim): Promise<void> {
+    return this.#serially(() => claim.renew());
   }
 
   /**

@@ -19,7 +19,7 @@ const BACKOFF = { firstMs: 1_000, maxMs: 30_000 };
 const CLOSING_MS = 100;
 /** How often a runner looks whether one of its files was deleted, and renews its claims. */
 const LOOK_MS = 2_000;
-const SHARED = "another agent on this host writes the same file: stop one, or change its target";
+const SHARED = "another agent writes the same file: stop one, or change its target";
 
 /** A template that keeps its file up to date. */
 export interface RunningTemplate {
@@ -128,7 +128,7 @@ class Runner {
     for (const loaded of members) {
       const onHealth = (state: HealthState): void => this.#noteHealth(loaded, state);
       if (loaded.healthy) this.#healths.set(loaded, new Health(loaded.healthy, onHealth));
-      this.#claims.set(loaded, new Claim(() => this.#noteClaim(loaded)));
+      this.#claims.set(loaded, new Claim(loaded));
     }
     this.#reports = new Reports(members, from, (loaded) => this.#conditionOf(loaded));
     this.#plan();
@@ -151,7 +151,6 @@ class Runner {
   async close(): Promise<void> {
     this.#closing.abort();
     this.#timer?.stop();
-    for (const claim of this.#claims.values()) claim.close();
     await Promise.all(Array.from(this.#healths.values(), (health) => health.close()));
     while (this.#work !== undefined && !this.#isHung)
       await Promise.race([this.#work, sleep(CLOSING_MS)]);
@@ -164,12 +163,11 @@ class Runner {
 
   #conditionOf(loaded: LoadedTemplate): Condition {
     const mayRead = this.#inputs.get(loaded)!.stageRefusal === undefined;
-    // Earlier releases let `rollout` succeed with two agents, so a plain report does not fail.
-    const isStrict = loaded.options.stages || loaded.healthy !== undefined;
+    const { isStrict, isShared } = this.#claims.get(loaded)!;
     return {
       takesStages: loaded.options.stages ? mayRead : undefined,
       health: this.#healths.get(loaded)?.state,
-      conflict: isStrict && this.#claims.get(loaded)!.isShared ? SHARED : undefined,
+      conflict: isStrict && isShared ? SHARED : undefined,
     };
   }
 
@@ -181,15 +179,17 @@ class Runner {
     this.#reports.send();
   }
 
-  #noteClaim(loaded: LoadedTemplate): void {
-    const { target } = loaded.options;
-    if (this.#claims.get(loaded)!.isShared) this.#logger.warn(SHARED, { target });
+  async #renewClaim(group: Group, loaded: LoadedTemplate): Promise<void> {
+    const [claim, { target }] = [this.#claims.get(loaded)!, loaded.options];
+    const wasShared = claim.isShared;
+    await group.renew(claim);
+    if (claim.isShared === wasShared) return;
+    if (claim.isShared) this.#logger.warn(SHARED, { target });
     else {
       this.#logger.info("no other agent writes the file any longer", { target });
       // The other agent may have left its own version.
       this.#writeSoon();
     }
-    this.#reports.send();
   }
 
   #writeSoon(): void {
@@ -223,8 +223,7 @@ class Runner {
     for (const group of this.#batch.groups) {
       // These calls reject only after `close`.
       missing.push(...(await group.missing().catch(() => [])));
-      for (const loaded of group.members)
-        this.#claims.get(loaded)!.renew(await group.identityOf(loaded).catch(() => undefined));
+      for (const loaded of group.members) await this.#renewClaim(group, loaded).catch(() => {});
     }
     if (missing.some((loaded) => !this.#missing.has(loaded))) this.#writeSoon();
     this.#missing = new Set(missing);

@@ -6,6 +6,7 @@
  *   .NAME.quord-old          the old file, while several files are renamed
  *   .NAME.quord-none         empty; it stands for an old file that did not exist
  *   .NAME.quord-undo         empty; while any file of a group has it, the old files are valid
+ *   .NAME.quord-agent        empty; its time tells which agent has made it (`claim.ts`)
  *
  * No such name matches `*.conf` or the like in a shell or in glob(3), which skip a leading dot.
  */
@@ -18,8 +19,10 @@ import type { LoadedTemplate } from "./options.ts";
 
 const NEW_FILE_MODE = 0o644;
 const NEW_FOLDER_MODE = 0o755;
+/** How far in the past the random time of a marker may be. */
+const STAMP_SECONDS = 3600;
 
-export type Mark = "reload" | "undo" | "none";
+export type Mark = "reload" | "undo" | "none" | "agent";
 
 export interface FileState extends Owner {
   readonly bytes: Uint8Array;
@@ -104,22 +107,6 @@ export async function bytesOf(path: string): Promise<Uint8Array | undefined> {
   return (await stateOf(path).catch(() => undefined))?.bytes;
 }
 
-/**
- * A text that is equal for all links to a target; undefined if its folder cannot be found. It has
- * the folder's numbers, because containers have different files at one path. It has the path too,
- * because some file systems give all folders the same numbers.
- */
-export async function identityOf(loaded: LoadedTemplate): Promise<string | undefined> {
-  try {
-    const { path } = await locate(loaded);
-    const folder = await fs.realpath(dirname(path));
-    const { dev, ino } = await fs.stat(folder, { bigint: true });
-    return `${dev} ${ino} ${join(folder, basename(path))}`;
-  } catch {
-    return undefined;
-  }
-}
-
 export function isMissing(path: string): Promise<boolean> {
   return fs.stat(path).then(
     () => false,
@@ -141,6 +128,23 @@ export async function unmark(path: string, name: Mark): Promise<void> {
   if (!(await hasMark(path, name))) return;
   await fs.rm(beside(path, name), { force: true });
   await syncFolderOf(path);
+}
+
+/** What tells a marker from an earlier one of its name; undefined if there is none. */
+export async function stampOf(path: string, name: Mark): Promise<number | undefined> {
+  return (await fs.lstat(beside(path, name)).catch(ifMissing))?.mtimeMs;
+}
+
+/**
+ * Makes a marker anew, without a sync, and resolves with its `stampOf`. Its time is random, because
+ * two markers can get the same inode within one tick of the file system's clock.
+ */
+export async function remark(path: string, name: Mark): Promise<number> {
+  await fs.rm(beside(path, name), { force: true });
+  await using file = await fs.open(beside(path, name), "wx", NEW_FILE_MODE);
+  const seconds = Date.now() / 1000 - Math.random() * STAMP_SECONDS;
+  await file.utimes(seconds, seconds);
+  return (await file.stat()).mtimeMs;
 }
 
 function beside(path: string, ending: string): string {

@@ -32,8 +32,6 @@ export interface Traits {
   readonly hasPrelude: boolean;
   /** The longest path of a unix socket (`sun_path`); 0 if there are no such sockets. */
   readonly socketPathBytesMax: number;
-  /** How the names of local sockets begin that are no files, and vanish with their process. */
-  readonly socketNamespace: string | undefined;
 }
 
 /** The traits of a system. Others than Linux and Windows are treated like macOS. */
@@ -54,7 +52,6 @@ export function traitsOf(name: NodeJS.Platform): Traits {
     hasProc: isLinux,
     hasPrelude: isLinux,
     socketPathBytesMax: isLinux ? 107 : isPosix ? 103 : 0,
-    socketNamespace: isLinux ? "\0" : isPosix ? undefined : "\\\\.\\pipe\\",
   };
 }
 

@@ -15,7 +15,7 @@ import { until } from "../../../lib/until.ts";
 
 const member = await oneMember();
 const cluster = { endpoints: [member.endpoint], "lease-ttl": "10m" };
-const SHARED = /another agent on this host writes the same file/;
+const SHARED = /another agent writes the same file/;
 
 async function setUp(t: TestContext, key: string) {
   const callers = new Fixture({ endpoints: member.endpoint, timeoutMs: 60_000 });
@@ -77,9 +77,7 @@ describe("conditions of a file", { concurrency: true }, () => {
     await lists(/current/);
   });
 
-  const onLinux = { skip: process.platform !== "linux" };
-
-  test("two agents with one file both notice that, until one is killed", onLinux, async (t) => {
+  test("two agents with one file both notice that, until one is killed", async (t) => {
     const { lists } = await setUp(t, "three");
     const dir = freshDir();
     symlinkSync(dir, join(dir, "link"));
@@ -102,7 +100,7 @@ describe("conditions of a file", { concurrency: true }, () => {
     await lists(/web4 current/);
   });
 
-  test("neither a SIGHUP nor --once counts as a second agent", onLinux, async (t) => {
+  test("neither a SIGHUP nor --once counts as a second agent", async (t) => {
     const { client, lists } = await setUp(t, "four");
     const template = { key: "four", target: "out", stages: true };
     await using agent = await new AgentProcess(fileOf("web5", template)).start();
