@@ -7,7 +7,7 @@ import type { Part } from "./part.ts";
 import { GRPC } from "./requests/grpc.ts";
 import { V1, V3 } from "./requests/http.ts";
 import { ROLLING } from "./rolling/part.ts";
-import { ROLLOUTS } from "./rollouts.ts";
+import { ROLLOUTS, STAGED_ROLLOUTS } from "./rollouts.ts";
 import { AGES, LEASE_HOLDERS } from "./stored/of-accounts.ts";
 import { BACKUP, BACKUP_OWNERS, RETENTION } from "./stored/of-backups.ts";
 import {
@@ -46,6 +46,7 @@ export const PARTS: readonly Part[] = [
   V1,
   AGENT_FILES,
   ROLLOUTS,
+  STAGED_ROLLOUTS,
   TEMPLATES,
   ...CLIENT_PARTS,
   CAPACITY,

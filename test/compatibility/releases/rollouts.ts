@@ -1,6 +1,8 @@
 /** A change that reaches machines: copied keys, the machines' reports, and `quordctl rollout`. */
+import assert from "node:assert/strict";
 import { Fixture } from "./fixture.ts";
-import { onEachBuild, type Part } from "./part.ts";
+import { onEachBuild, type Part, type Results } from "./part.ts";
+import { type Build, buildOf } from "./releases.ts";
 
 /** The agent of one machine. It copies one key into the file `copy`, unless the value is "bad". */
 export const COPYING_AGENT = `
@@ -57,4 +59,41 @@ export const ROLLOUTS: Part = {
     await fixture.show(rollout("shop/application.yaml"), "od -c copy");
     return fixture.results.masked(/\.lease$/);
   }),
+};
+
+const KEY = "shop/application.yaml";
+const DEPLOY = `quordctl deploy ${KEY} --yes --hold 0s`;
+
+/** Today's agent tries a staged file, and the `rollout` of a build gives its verdict. */
+async function verdictsOnStage(today: Build, { quordctl }: Build): Promise<Results> {
+  await using fixture = new Fixture(today);
+  fixture.write({ "agent.yaml": `${COPYING_AGENT}    stages: true\n`, "new.yaml": "port: 81\n" });
+  await fixture.serve();
+  await fixture.run(`quordctl put ${KEY} 'port: 80'`);
+  fixture.spawn("quord agent --config agent.yaml");
+  const note = async (when: string, isCurrent: boolean): Promise<void> => {
+    const { code, stdout } = await fixture.attempt(
+      `${quordctl} rollout ${KEY} --wait ${isCurrent ? 60 : 0}s`,
+    );
+    // Both builds could be wrong in the same way, so a comparison is not enough.
+    assert.match(stdout, isCurrent ? /^web1 +current / : /^web1 +(behind|staged) /, when);
+    assert.equal(code === 0, isCurrent, when);
+    fixture.results.add(when, `status ${code}`);
+  };
+  await note("before a stage", true);
+  await fixture.run(`${DEPLOY} new.yaml --machines web1`, "cmp copy new.yaml");
+  await note("with a staged file", false);
+  await fixture.run(`quordctl deploy ${KEY} --abort --yes`);
+  await note("after an abort", true);
+  await fixture.run(`${DEPLOY} new.yaml`);
+  await note("after a deployment", true);
+  return fixture.results;
+}
+
+/** A script that waits with a release's `rollout` must not take a staged file for the key's. */
+export const STAGED_ROLLOUTS: Part = {
+  name: "staged-rollouts",
+  since: "e2c763be",
+  accepted: [],
+  run: onEachBuild((build) => verdictsOnStage(buildOf("today"), build)),
 };
