@@ -41,6 +41,7 @@ const REAL: readonly string[] = [
   "members-file",
   "rollout",
   "stages",
+  "sim-deploy",
   "failover --quick",
   "cuts --any-speed",
   "links --programs quord --mbit 20",

@@ -36,6 +36,7 @@ export const SAMPLES: readonly string[] = [
   "sim --copies --seeds 30",
   "sim-member --random --rounds 300 --seed 1",
   "sim-members --seeds 150",
+  "sim-deploy --seeds 48 --real 0",
   "http --quick --seed 1",
   "history --quick",
   "chains",

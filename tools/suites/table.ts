@@ -62,6 +62,7 @@ export const SUITES: Groups = {
     ["sim-member", "sim/member/main.ts", 6, "", "a simulated member on a failing disk"],
     ["sim-backup", "sim/backup/main.ts", 7, "", "a simulated backup in a failing store"],
     ["sim-members", "sim/members-file/main.ts", 2, "", "simulated clusters that follow a list"],
+    ["sim-deploy", "deploys/main.ts", 15, "etcd, git", "deployments through faults at each step"],
     ["robustness", "robustness/main.ts", 18, "etcd, curl", "etcd's own tests, with failpoints"],
     ["explore", "explore/main.ts", 5, "", "every order of a few faults in small clusters"],
     ["unreached", "unreached/main.ts", 7, "", "branches of the core that no simulation runs"],

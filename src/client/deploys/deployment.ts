@@ -140,8 +140,8 @@ export class Deployment {
   }
 
   /**
-   * Resolves to the machines that are there at the end; for a trial, to the named ones. Rejects with
-   * `BatchFailed`.
+   * Resolves to the machines that are there at the end; for a trial, to the named ones. Rejects
+   * with `BatchFailed`.
    */
   async #goForward({ named, batches, isTrial }: Plan): Promise<readonly string[]> {
     let held = named;

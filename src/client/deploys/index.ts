@@ -4,7 +4,8 @@
  *
  * In reading order: `plan.ts` decides who gets the file when, or refuses. `deployment.ts` carries
  * a plan out, or undoes it. It writes through `stage-keys.ts`, reads the machines' reports through
- * `fleet.ts`, and has `verdicts.ts` and `hold.ts` say what they mean. `calls.ts` waits out an outage.
+ * `fleet.ts`, and has `verdicts.ts` and `hold.ts` say what they mean. `calls.ts` waits out an
+ * outage.
  */
 export { batchProblem } from "./batches.ts";
 export { Deployment, type DeploymentOptions } from "./deployment.ts";

@@ -1,6 +1,7 @@
 /** Loaded before all other modules. Plants the bug that the environment names. */
 import { registerHooks } from "node:module";
 import { RECIPE_PLANTS } from "../../../clients/recipes/plants.ts";
+import { DEPLOY_PLANTS } from "../../deploys/plants.ts";
 import { POWER_PLANTS } from "../../power/plants.ts";
 import { BACKUP_PLANTS } from "../backup/plants.ts";
 import { MEMBERS_FILE_PLANTS } from "../members-file/plants.ts";
@@ -13,6 +14,7 @@ const plant = [
   ...BACKUP_PLANTS,
   ...MEMBERS_FILE_PLANTS,
   ...POWER_PLANTS,
+  ...DEPLOY_PLANTS,
 ].find((candidate) => candidate.name === name);
 if (plant === undefined) throw new Error(`there is no bug called ${name}`);
 

@@ -6,6 +6,7 @@ import { SAMPLES } from "../../../../tools/suites/samples.ts";
 import { LONG_FILES } from "../../../../tools/tests/long-files.ts";
 import { RECIPE_PLANTS } from "../../../clients/recipes/plants.ts";
 import { INTEGRATION_PLANTS } from "../../../compatibility/etcd-suites/integration/plants.ts";
+import { DEPLOY_PLANTS } from "../../deploys/plants.ts";
 import { POWER_PLANTS } from "../../power/plants.ts";
 import { BACKUP_PLANTS } from "../backup/plants.ts";
 import { MEMBERS_FILE_PLANTS } from "../members-file/plants.ts";
@@ -21,6 +22,7 @@ test("each planted bug has one place in the sources, as these are today", () => 
     ...BACKUP_PLANTS,
     ...MEMBERS_FILE_PLANTS,
     ...POWER_PLANTS,
+    ...DEPLOY_PLANTS,
     ...INTEGRATION_PLANTS,
   ];
   for (const { name, edits } of all) {

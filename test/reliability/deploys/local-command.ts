@@ -1,0 +1,120 @@
+/** A `Deployment` inside this process, with the JSON lines and the status of `quordctl deploy`. */
+import { type Client, kv, StatusError } from "../../../src/client/core/index.ts";
+import {
+  Deployment,
+  type Outcome,
+  Refused,
+  StageEnded,
+} from "../../../src/client/deploys/index.ts";
+import { textToBytes } from "../../../src/common/base/index.ts";
+import { sleep } from "../../../src/common/timers/index.ts";
+import type { api, Init } from "../../../src/wire/proto/index.ts";
+import { Gate } from "./gate.ts";
+import { KEY } from "./machine.ts";
+import { type Command, type Line, type OnStep, type Order, PACE } from "./world.ts";
+
+export interface Surroundings {
+  readonly parent: Client;
+  /** Each write goes through this. */
+  readonly write: <T>(send: () => Promise<T>) => Promise<T>;
+  readonly onLine: (line: Line) => void;
+  readonly onStep: OnStep;
+}
+
+export class LocalCommand implements Command {
+  readonly status: Promise<number | undefined>;
+  readonly #around: Surroundings;
+  readonly #gate: Gate;
+  readonly #client: Client;
+  readonly #deployment: Deployment;
+  #lastWrite: Init<api.TxnRequest> = {};
+  #isStepFailing = false;
+
+  constructor(order: Order, around: Surroundings) {
+    this.#around = around;
+    this.#gate = new Gate(around.onStep);
+    this.#client = this.#guarded(around.parent.fork());
+    this.#deployment = new Deployment(this.#client, {
+      key: KEY,
+      timeoutMs: 5000,
+      onEvent: (event) => this.#print({ ...event, event: event.kind }),
+    });
+    this.status = this.#run(order)
+      .then((outcome) => this.#end(outcome))
+      .catch((error: unknown) => this.#fail(error))
+      .then((status) => (this.#gate.isDead ? undefined : status))
+      .finally(() => this.kill());
+  }
+
+  kill(): void {
+    this.#gate.kill();
+    this.#deployment.close();
+    this.#client.close();
+  }
+
+  async failStep(applyAfterMs?: number): Promise<void> {
+    this.#isStepFailing = true;
+    if (applyAfterMs === undefined) return;
+    const [{ parent, write }, request] = [this.#around, this.#lastWrite];
+    await sleep(applyAfterMs);
+    await write(() => parent.call(kv.txn, request)).catch(() => {});
+  }
+
+  #guarded(client: Client): Client {
+    const call = client.call.bind(client);
+    const passWrite = async (step: string): Promise<void> => {
+      await this.#gate.pass(step);
+      if (!this.#isStepFailing) return;
+      this.#isStepFailing = false;
+      throw client.lateError();
+    };
+    client.call = async (method, request, context) => {
+      const send = () => call(method, request, context);
+      // All writes of a deployment are conditional, and no read is.
+      if (!("compare" in (request as object))) {
+        await this.#gate.pass("command: before a call");
+        return send().finally(() => this.#gate.pass("command: after a call"));
+      }
+      this.#lastWrite = request as Init<api.TxnRequest>;
+      await passWrite("command: before a write");
+      return this.#around.write(send).finally(() => passWrite("command: after a write"));
+    };
+    return client;
+  }
+
+  async #run(order: Order): Promise<Outcome> {
+    if (order.kind === "abort") return this.#deployment.abort();
+    const request =
+      order.kind === "deploy"
+        ? { ...order, file: textToBytes(order.file), pace: { ...PACE, batch: order.batch } }
+        : {};
+    const plan = await this.#deployment.plan(request);
+    const { sha256, skipped } = plan.stage;
+    this.#print({ event: "plan", sha256, skipped, staged: plan.named, batches: plan.batches });
+    return this.#deployment.run(plan);
+  }
+
+  #end(outcome: Outcome): number {
+    const [result, isSuccess] = resultOf(outcome);
+    this.#print({ ...outcome, event: "result", result });
+    return isSuccess ? 0 : 1;
+  }
+
+  #fail(error: unknown): number {
+    if (![Refused, StageEnded, StatusError].some((kind) => error instanceof kind)) throw error;
+    this.#print({ event: "error", reason: (error as Error).message });
+    return 1;
+  }
+
+  #print(line: Line): void {
+    if (!this.#gate.isDead) this.#around.onLine(line);
+  }
+}
+
+function resultOf(outcome: Outcome): [result: string, isSuccess: boolean] {
+  if (outcome.kind === "staged") return ["staged", true];
+  if (outcome.kind === "committed")
+    return outcome.rollout.isComplete ? ["deployed", true] : ["incomplete", false];
+  if (outcome.failures.length > 0) return ["undone", false];
+  return ["aborted", outcome.notBack.length === 0];
+}

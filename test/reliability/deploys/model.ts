@@ -1,0 +1,175 @@
+/**
+ * The claims of a deployment. They are judged by the store's history and the machines' files, and
+ * not by reports or by time. Methods throw if a claim is broken.
+ */
+import assert from "node:assert/strict";
+import { hash } from "node:crypto";
+import type { History, State } from "./history.ts";
+import { type Machine, neverWorks } from "./machine.ts";
+import type { Line, Order } from "./world.ts";
+
+/** What a command was told, and what it has printed so far. */
+export interface Transcript {
+  readonly order: Order;
+  readonly lines: Line[];
+  /** The index of a state from before its start. */
+  readonly from: number;
+}
+
+/** The rule of stages. */
+function fileFor({ name, takesStages }: Machine, { file, stage }: State): string | undefined {
+  return takesStages && stage?.named.includes(name) ? stage.file : file;
+}
+
+export const lineOf = ({ lines }: Transcript, event: string): Line | undefined =>
+  lines.find((line) => line.event === event);
+
+export class Model {
+  readonly machines: Machine[] = [];
+  readonly transcripts: Transcript[] = [];
+  readonly #history: History;
+  /** The files that each machine's target was seen to have, in order. */
+  readonly #seen = new Map<Machine, string[]>();
+  #checkedStates = 1;
+
+  constructor(history: History) {
+    this.#history = history;
+  }
+
+  /** The machines are read first, so that the history has all that they can have seen. */
+  async check(): Promise<void> {
+    const sequences = this.machines.flatMap((machine) =>
+      [this.#look(machine), machine.loads].map((files) => ({ machine, files })),
+    );
+    await this.#history.catchUp();
+    for (const { machine, files } of sequences) this.#checkFiles(machine, files);
+    const { states } = this.#history;
+    for (; this.#checkedStates < states.length; this.#checkedStates++) {
+      checkFirstBatch(states[this.#checkedStates - 1]!, states[this.#checkedStates]!);
+      this.#checkCommit(this.#checkedStates);
+    }
+  }
+
+  /** Judges a status of 0. Call `check` first. */
+  checkSuccess(transcript: Transcript): void {
+    const { result, revision } = lineOf(transcript, "result") ?? {};
+    if (result === "deployed") this.#checkDeployed(transcript, revision!);
+    else if (result === "staged") this.#checkTrial(transcript);
+    else if (result === "aborted") this.#checkAbort(transcript);
+    else assert.fail(`status 0 with the result ${result}`);
+  }
+
+  #look(machine: Machine): string[] {
+    const [seen, { file }] = [this.#seen.get(machine) ?? [], machine];
+    if (file !== undefined && file !== seen.at(-1)) seen.push(file);
+    this.#seen.set(machine, seen);
+    return seen;
+  }
+
+  /** A machine may miss a state, but has only files that the rule gave it, and in that order. */
+  #checkFiles(machine: Machine, files: readonly string[]): void {
+    let at = 0;
+    for (const file of files) {
+      at = this.#indexOf(at, (state) => fileFor(machine, state) === file);
+      assert.ok(at >= 0, `${machine.name} has had "${file}" against the rule, in: ${files}`);
+    }
+  }
+
+  /** A command puts the key only while its stage is open, and after its machines had the file. */
+  #checkCommit(at: number): void {
+    const { states } = this.#history;
+    const [before, { file, keyRevision, isRestored }] = [states[at - 1]!, states[at]!];
+    const isDeployed = this.transcripts.some(({ order }) => "file" in order && order.file === file);
+    if (!isDeployed || isRestored || keyRevision === before.keyRevision) return;
+    const { stage } = before;
+    assert.ok(
+      stage && stage.file === file && !stage.hasFailed,
+      `"${file}" was put without a stage`,
+    );
+    const hadIt = (machine: Machine): boolean =>
+      stage.named.includes(machine.name) && hasWorked(machine, stage.file);
+    // The history does not say which of the commands for this file has written.
+    const lacking = this.transcripts
+      .filter((one) => lineOf(one, "plan")?.sha256 === hash("sha256", stage.file))
+      .filter(({ order }) => (order.kind === "deploy" ? !order.machines : order.kind !== "abort"))
+      .map((one) => this.#planned(one, at).filter((machine) => !hadIt(machine)));
+    assert.ok(
+      lacking.some(({ length }) => length === 0),
+      `the key got "${file}" before ${lacking.flat().map(({ name }) => name)} had it`,
+    );
+  }
+
+  /** A machine that has always reported counts even if the command has left it out of its plan. */
+  #planned(transcript: Transcript, at: number): Machine[] {
+    const { staged, batches, skipped } = lineOf(transcript, "plan")!;
+    const dropped = transcript.lines.filter(({ event }) => event === "dropped");
+    const excused = new Set([...skipped!, ...dropped.map(({ machine }) => machine)]);
+    const listed = new Set([...staged!, ...batches!.flat()]);
+    const earlier = this.#history.states.slice(0, at);
+    return this.machines
+      .filter(({ name, takesStages }) => takesStages && !excused.has(name))
+      .filter(({ name }) => listed.has(name) || earlier.every((it) => it.reporting.has(name)));
+  }
+
+  /** The key has got the file, and so has each machine that has reported ever since. */
+  #checkDeployed(transcript: Transcript, revision: number): void {
+    const { sha256 } = lineOf(transcript, "plan")!;
+    const at = this.#indexOf(
+      transcript.from,
+      ({ file, keyRevision }) => keyRevision === revision && hash("sha256", file!) === sha256,
+    );
+    assert.ok(at >= 0, `status 0, but the key has not got the file at revision ${revision}`);
+    const since = this.#history.states.slice(at);
+    for (const machine of this.machines) {
+      const hasStayed = since.every(({ reporting }) => reporting.has(machine.name));
+      if (hasStayed) this.#checkInForce(machine, since[0]!.file!, at);
+    }
+  }
+
+  #checkTrial({ order, from }: Transcript): void {
+    assert.ok(order.kind === "deploy" && order.machines, "only a trial may leave its stage open");
+    for (const machine of this.machines)
+      if (order.machines.includes(machine.name)) this.#checkInForce(machine, order.file, from);
+  }
+
+  /** A restore meanwhile hides which machines the stage had when the command ended. */
+  #checkAbort({ from }: Transcript): void {
+    const { states } = this.#history;
+    if (states.slice(from).some(({ isRestored }) => isRestored)) return;
+    const at = states.findLastIndex(({ stage }) => stage?.hasFailed);
+    assert.ok(at >= from && at < states.length - 1, "status 0, but no stage was undone");
+    const { stage, file } = states[at]!;
+    const names = new Set([...stage!.named, ...stage!.returned]);
+    for (const machine of this.machines)
+      if (names.has(machine.name)) this.#checkInForce(machine, file!, at);
+  }
+
+  /**
+   * The rule has given the machine this file in the state `from` or later. The file must be in
+   * force now, unless the store has moved on or was restored. Then it must have been.
+   */
+  #checkInForce(machine: Machine, file: string, from: number): void {
+    const { states } = this.#history;
+    const isDue = (state: State): boolean => fileFor(machine, state) === file;
+    const at = this.#indexOf(from, isDue);
+    const isSettled = states.slice(at).every(isDue) && !states.some((it) => it.isRestored);
+    const holds = at >= 0 && hasWorked(machine, file);
+    assert.ok(
+      holds && (!isSettled || machine.loads.at(-1) === file),
+      `status 0, but "${file}" does not work on ${machine.name}, which had: ${machine.loads}`,
+    );
+  }
+
+  #indexOf(from: number, matches: (state: State) => boolean): number {
+    return this.#history.states.findIndex((state, at) => at >= from && matches(state));
+  }
+}
+
+function checkFirstBatch(before: State, { stage, isRestored }: State): void {
+  if (isRestored || stage === undefined || before.stage?.named.length) return;
+  assert.ok(stage.named.length <= 1, `the first batch has several machines: ${stage.named}`);
+}
+
+function hasWorked({ name, loads }: Machine, file: string): boolean {
+  return loads.includes(file) && !neverWorks(file, name);
+}

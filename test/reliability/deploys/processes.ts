@@ -1,0 +1,114 @@
+/**
+ * Members, agents and quordctl as real processes. Odd seeds run on etcd. The machines that take no
+ * stages have the agent of release 1.3.0. A step is a line that a process prints.
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { AgentProcess } from "../../lib/agent.ts";
+import { ctlProgram } from "../../lib/binaries.ts";
+import { Fixture, PATIENT } from "../../lib/clients/fixture.ts";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import { earlierQuord } from "../../lib/earlier-quord.ts";
+import { endWithUs } from "../../lib/processes.ts";
+import { KEY, Machine, type MachineOptions } from "./machine.ts";
+import type { Agent, Command, Line, OnStep, Order, World, WorldKind } from "./world.ts";
+import { HEALTH, PACE, TTL_SECONDS } from "./world.ts";
+
+const RELEASE_1_3 = "e2c763be";
+
+export const PROCESSES: WorldKind = {
+  steps: { "command: at a line": 8, "agent: at a line": 5 },
+  hasBackups: false,
+  isMixed: true,
+  open,
+};
+
+async function open(members: number, seed: number): Promise<World> {
+  const oldQuord = join(earlierQuord(RELEASE_1_3), "quord");
+  const programs = Array.from({ length: members }, () => (seed % 2 === 1 ? "etcd" : "quord"));
+  const cluster = await Cluster.start({ programs });
+  const endpoints = cluster.nodes.map(({ endpoint }) => endpoint);
+  const fixture = new Fixture({ endpoints });
+  return {
+    fixture,
+    addAgent: (options, onStep) => agentOf(options, { endpoints, oldQuord }, onStep),
+    startCommand: (order, onLine, onStep) => startCommand(order, endpoints, onLine, onStep),
+    async killLeader() {
+      const leader = await cluster.leader();
+      await leader.kill();
+      return () => (leader.start(leader.program), leader.serving());
+    },
+    [Symbol.asyncDispose]: () => fixture.close().then(() => cluster.stop()),
+  };
+}
+
+function agentOf(
+  options: MachineOptions,
+  { endpoints, oldQuord }: { readonly endpoints: readonly string[]; readonly oldQuord: string },
+  onStep: OnStep,
+): Agent {
+  const agent = new AgentProcess("");
+  const machine = new Machine(options, agent.dir);
+  const [interval, within] = [`${HEALTH.intervalMs}ms`, `${HEALTH.withinMs}ms`];
+  const healthy = {
+    command: machine.probe,
+    interval,
+    within,
+    timeout: "1m",
+    passes: 1,
+    failures: 1,
+  };
+  agent.write({
+    machine: machine.name,
+    cluster: { endpoints, "lease-ttl": `${TTL_SECONDS}s` },
+    templates: [{ ...machine.entry, ...(machine.takesStages && { healthy }) }],
+  });
+  const wrapper = machine.takesStages ? [] : ["sh", "-c", 'shift; exec "$0" "$@"', oldQuord];
+  let following: NodeJS.Timeout | undefined;
+  return {
+    machine,
+    async start() {
+      let seen = (await agent.start(wrapper)).log.length;
+      following = setInterval(() => {
+        if (agent.log.length > seen) void onStep("agent: at a line");
+        seen = agent.log.length;
+      }, 5);
+    },
+    stop: (signal) => (clearInterval(following), agent.stop(signal)),
+    pause: () => void process.kill(agent.pid, "SIGSTOP"),
+    resume: () => void process.kill(agent.pid, "SIGCONT"),
+  };
+}
+
+function startCommand(
+  order: Order,
+  endpoints: readonly string[],
+  onLine: (line: Line) => void,
+  onStep: OnStep,
+): Command {
+  const flags = [`--endpoints=${endpoints}`, ...PATIENT, "--write-out=json", "--yes"];
+  const child = spawn(ctlProgram("quord"), ["deploy", KEY, ...argumentsOf(order), ...flags]);
+  endWithUs(child);
+  child.stdin.on("error", () => {}).end(order.kind === "deploy" ? order.file : "");
+  createInterface({ input: child.stdout }).on("line", (text) => {
+    onLine(JSON.parse(text));
+    void onStep("command: at a line");
+  });
+  createInterface({ input: child.stderr }).on("line", (reason) => {
+    if (reason.startsWith("Error")) onLine({ event: "error", reason });
+  });
+  return {
+    status: once(child, "close").then(([code]) => code ?? undefined),
+    kill: () => void child.kill("SIGKILL"),
+  };
+}
+
+function argumentsOf(order: Order): string[] {
+  if (order.kind !== "deploy") return [`--${order.kind}`];
+  const { batch, skip, machines = [] } = order;
+  const pace = [`--batch=${batch}`, `--hold=${PACE.holdMs}ms`, `--wait=${PACE.waitMs}ms`];
+  const lists = Object.entries({ skip, machines }).filter(([, names]) => names.length > 0);
+  return ["-", ...pace, ...lists.map(([flag, names]) => `--${flag}=${names}`)];
+}

@@ -1,0 +1,67 @@
+/** What a seed plays. Most seeds are random, and the others make sure of the rare outcomes. */
+import { Choices } from "./choices.ts";
+import { faultsOf, LEAVING, stepsOf, type Trigger } from "./faults.ts";
+import type { Order, WorldKind } from "./world.ts";
+
+/** One of so many seeds is scripted. */
+const PERIOD = 4;
+
+export interface Scenario {
+  readonly choices: Choices;
+  readonly firstFile: string;
+  /** Random commands follow these, as long as faults have yet to happen. */
+  readonly orders: readonly Order[];
+  readonly triggers: Trigger[];
+}
+
+type Script = Pick<Scenario, "orders"> & { readonly trigger?: Trigger };
+
+const deploy = (file: string, machines?: readonly string[]): Order => ({
+  kind: "deploy",
+  file,
+  batch: "2",
+  skip: [],
+  machines,
+});
+
+/** The first write opens the stage, and the second one names `m1`. */
+const leaving = (victim: string, count: number): Script => ({
+  orders: [deploy("good")],
+  trigger: { fault: LEAVING, step: "command: after a write", count, victim },
+});
+
+const SCRIPTS: readonly Script[] = [
+  ...["check:m2", "reload:m2", "health:m2", "late:m2", "reload:plain"].map((flaw) => ({
+    orders: [deploy(`bad ${flaw}`)],
+  })),
+  { orders: [deploy("good", ["m2"]), { kind: "continue" }] },
+  { orders: [deploy("good", ["m1", "m2"]), { kind: "abort" }] },
+  leaving("m2", 1),
+  leaving("m1", 2),
+];
+
+/** So many consecutive seeds have each script, and begin with each fault. */
+export const COVERING_SEEDS = PERIOD * SCRIPTS.length;
+
+export function scenarioOf(seed: number, kind: WorldKind): Scenario {
+  const scripted = Math.floor(seed / PERIOD);
+  const { orders, trigger } = SCRIPTS[scripted % SCRIPTS.length]!;
+  if (seed % PERIOD === 0 && (trigger === undefined || trigger.step in kind.steps)) {
+    const choices = new Choices(seed, { isMixed: true });
+    return { choices, firstFile: "first", orders, triggers: trigger ? [{ ...trigger }] : [] };
+  }
+  const choices = new Choices(seed, kind);
+  const triggers = Array.from({ length: 1 + choices.below(4) }, (_, i) =>
+    triggerOf(i === 0 ? seed - scripted - 1 : choices.next(), choices, kind),
+  );
+  return { choices, firstFile: choices.file({ isBad: choices.oneIn(8) }), orders: [], triggers };
+}
+
+/** Consecutive numbers take the faults and their steps in turn. */
+function triggerOf(number: number, choices: Choices, kind: WorldKind): Trigger {
+  const faults = faultsOf(kind);
+  const fault = faults[number % faults.length]!;
+  const steps = stepsOf(fault, kind);
+  const step = steps[number % steps.length]!;
+  return { fault, step, count: 1 + choices.below(kind.steps[step]!) };
+}
