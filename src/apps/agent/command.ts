@@ -54,7 +54,9 @@ A file that is a copy of a key can take part in quordctl deploy:
       healthy: {http: ":8080/health", within: 60s}
 
 With stages, the machine uses a staged file while the stage names it. With
-healthy, a changed file counts as current only when that check passes.
+healthy, a changed file counts as current only when that check passes. Without
+reload, the program must notice the file by itself: the check cannot tell
+whether it still runs with the old settings.
 
 SIGHUP makes the agent read the file again. docs/reference/agent.md has all keys.`,
   example: "quord agent --config agent.yaml",

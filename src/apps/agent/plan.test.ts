@@ -249,6 +249,11 @@ test("a mistake in stages or healthy is refused with the way out", async () => {
     [copyWith("stages: true, healthy: {tcp: true}"), /no port .* as in :8080$/],
     [copyWith("stages: true, healthy: {grpc: true}"), /no port/],
     [copyWith("stages: true, healthy: {tcp: ':80', within: 2s}"), /within is too short/],
+    [copyWith("stages: [canary, prod]"), /stages: expected true or false, found a list/],
+    [`${copyWith("")}stages: true`, /:3: stages: belongs in an entry of templates/],
+    [`${copyWith("")}healthy: {tcp: ':80'}`, /:3: healthy: belongs in an entry of templates/],
+    [copyWith("stages: true, healthy: 'http://localhost/'"), /healthy: .* such as \{http: /],
+    [copyWith("stages: true, healthy: {command: ['grep -q a b']}"), /commas between the words/],
     [withCheck("{tcp: true, within: 5s}"), /within: unknown key/],
   ] as const)
     assert.match(await errorOf(text), error);

@@ -60,6 +60,10 @@ export async function readPlanAgain(file: string): Promise<Plan> {
 
 async function planOf(root: Setting): Promise<Plan> {
   const sections = Object.keys(SECTIONS);
+  for (const name of ["stages", "healthy"]) {
+    const misplaced = root.entries().get(name);
+    misplaced?.fail("belongs in an entry of templates: put it below target, indented as far");
+  }
   const keys = root.keys({
     optional: ["cluster", "state-dir", "log-level", "machine", ...sections],
   });

@@ -199,6 +199,7 @@ export class Setting {
   }
 
   bool(): boolean {
+    if (isSeq(this.#node) || this.isMap) this.fail(`expected true or false, found ${this.#kind}`);
     const text = this.text();
     if (/^(true|yes|on)$/i.test(text)) return true;
     return /^(false|no|off)$/i.test(text) ? false : this.#expected("true or false");
@@ -262,7 +263,9 @@ export class Setting {
     // log that name, including any secrets in it.
     const isLine = program?.includes(" ") && !existsSync(resolve(this.folder, program));
     if (program !== undefined && !isLine) return words;
-    return this.fail('expected a program and its arguments as a list, such as [sh, -c, "…"]');
+    const expected = 'expected a program and its arguments as a list, such as [sh, -c, "…"]';
+    const cause = "; the first item has a space: put commas between the words, outside any quotes";
+    return this.fail(isLine ? expected + cause : expected);
   }
 
   get #isEmpty(): boolean {

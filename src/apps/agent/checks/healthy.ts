@@ -18,6 +18,9 @@ export interface HealthySettings extends CheckSettings {
 }
 
 export function readHealthy(setting: Setting): HealthySettings {
+  if (!setting.isMap) {
+    setting.fail('expected a check, such as {http: ":8080/health"} or {command: [sh, -c, "…"]}');
+  }
   const check = readCheck(setting, { host: "127.0.0.1" }, ["within"]);
   const withinMs = setting.entries().get("within")?.durationMs({ minMs: 1 }) ?? WITHIN_MS;
   if (withinMs <= (check.passes - 1) * check.intervalMs) {
