@@ -3,6 +3,7 @@ import { createReadStream, existsSync } from "node:fs";
 import {
   anyTextToBytes,
   concatBytes,
+  encodingOf,
   errnoText,
   formatBytes,
   quoteText,
@@ -13,7 +14,7 @@ import { KeyFileError } from "../../../wire/key-files/index.ts";
 import { fileFormatOf, syntaxProblem } from "../../../wire/policy/index.ts";
 import { readWholeFile } from "../../../wire/settings-files/index.ts";
 import { type Ctl, SEND_BYTES_MAX } from "../ctl.ts";
-import { commandLine, fail } from "../deploy/messages.ts";
+import { commandLine, fail, say } from "../deploy/messages.ts";
 import type { Task } from "../deploy/task.ts";
 import { fileWarning } from "./put-file.ts";
 
@@ -41,6 +42,14 @@ export async function readDeployFile(ctl: Ctl, { key }: Task, path: string): Pro
       "Nothing was deployed. Correct the file, and run the command again.",
       "If your program reads it as it is, give the key and the file another ending, such as " +
         ".jsonc or .conf. It is then not parsed.",
+    ]);
+  }
+  // YAML allows UTF-16, and other endings promise nothing, so this is no refusal.
+  if (encodingOf(file) !== "utf-8") {
+    say(ctl, "Warning", [
+      `${name} is in UTF-16, which many programs cannot read`,
+      "Machines get it as it is. Unless your program expects UTF-16, save the file as UTF-8, and " +
+        "deploy that.",
     ]);
   }
   return file;

@@ -15,7 +15,7 @@ async function said(line: string, stdin?: string): Promise<string> {
   return `${status} ${err}`;
 }
 
-function saved(name: string, text: string): string {
+function saved(name: string, text: string | Uint8Array): string {
   writeFileSync(join(dir, name), text);
   return join(dir, name);
 }
@@ -69,4 +69,12 @@ test("what is plainly no settings file is refused, although it parses", async ()
   for (const [file, finding] of Object.entries(findings)) {
     assert.equal((await said("a.yaml - --yes", file)).split("\n")[0], start + finding);
   }
+});
+
+test("a file in UTF-16 gets a warning, also where its format allows that", async () => {
+  const path = saved("wide", Buffer.from("\ufeffa: 1\n", "utf16le"));
+  for (const key of ["a.yaml", "nginx.conf"]) {
+    assert.match(await said(`${key} ${path} --yes`), /^1 Warning: .* is in UTF-16.*UTF-8/s);
+  }
+  assert.doesNotMatch(await said("a.yaml - --yes", "a: 1\n"), /UTF-16/);
 });

@@ -1,7 +1,7 @@
 /** What `deploy` says at its end: after an outcome, or when it has stopped before one. */
 import { quoteText } from "../../../common/base/index.ts";
 import type { Advice } from "../../../common/command-line/index.ts";
-import type { Outcome, Plan, StageEnded } from "../../../client/deploys/index.ts";
+import type { Outcome, Plan, Problem, StageEnded } from "../../../client/deploys/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { undoLine } from "../rollback/undo-line.ts";
 import { commandLine, counted, namesOf, problemLines, stageWays } from "./messages.ts";
@@ -24,7 +24,7 @@ type Of<Kind> = Extract<Outcome, { kind: Kind }>;
 
 /** An abort has no plan. */
 export function endingOf(ctl: Ctl, key: string, outcome: Outcome, plan?: Plan): Ending {
-  if (outcome.kind === "undone") return undoneEnding(ctl, key, outcome);
+  if (outcome.kind === "undone") return undoneEnding(ctl, key, outcome, plan);
   if (outcome.kind === "committed") return committedEnding(ctl, key, outcome, plan!);
   const { machines } = outcome;
   const what = `The file is staged on ${namesOf(machines)}. The key has not changed.`;
@@ -50,7 +50,8 @@ function committedEnding(ctl: Ctl, key: string, outcome: Of<"committed">, plan: 
   return { json, isSuccess, advice: [problem, ...stateLines(ctl, key, phase)] };
 }
 
-function undoneEnding(ctl: Ctl, key: string, { failures, notBack }: Of<"undone">): Ending {
+function undoneEnding(ctl: Ctl, key: string, outcome: Of<"undone">, plan?: Plan): Ending {
+  const { failures, notBack } = outcome;
   const isAbort = failures.length === 0;
   const json = { result: isAbort ? "aborted" : "undone", failures, notBack };
   const areBack = "The key has not changed, and all machines are back on its file.";
@@ -67,10 +68,24 @@ function undoneEnding(ctl: Ctl, key: string, { failures, notBack }: Of<"undone">
       : [
           "The key has not changed. These machines did NOT come back to its file:",
           ...problemLines(notBack),
+          ...failedBeforeLines(failures, plan?.failed ?? []),
           "Look at the logs of their agents. To see whether they recover:",
           commandLine(ctl, "rollout", [key]),
         ];
   return { json, isSuccess: false, advice: [what, ...others, ...lines] };
+}
+
+/** A machine that fails alike with both files more likely has a wrong check than a wrong file. */
+function failedBeforeLines(failures: readonly Problem[], before: readonly Problem[]): string[] {
+  const reasons = new Map(before.map(({ machine, reason }) => [machine, reason]));
+  const same = failures.filter(({ machine, reason }) => reasons.get(machine) === reason);
+  if (same.length === 0) return [];
+  const names = namesOf(same.map(({ machine }) => machine));
+  return [
+    `The key's file had failed in the same way on ${names}, so the new file may not be the ` +
+      "cause. Check that the program runs, and that the failing command or address in the " +
+      "agent's file is right. After a change, send the agent SIGHUP.",
+  ];
 }
 
 /** What has changed when a command stops in this phase, and how to go on. */

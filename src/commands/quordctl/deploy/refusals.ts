@@ -6,7 +6,7 @@ import type { Refusal } from "../../../client/deploys/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import { followedKeys, readRows, recordKeyOf } from "../../../client/rollouts/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { commandLine, namesOf, stageWays } from "./messages.ts";
+import { commandLine, namesOf, oneLine, stageWays } from "./messages.ts";
 import { grantLine, stageGrant } from "./permissions.ts";
 import { TURN_STAGES_ON } from "./plan-view.ts";
 import { stageSentences } from "./stage-view.ts";
@@ -15,8 +15,9 @@ import type { Task } from "./task.ts";
 /** How many unknown names get a suggestion, and how many other keys are listed. */
 const SUGGESTIONS_MAX = 5;
 const TURN_REPORTS_ON =
-  'An agent reports if its entry for the key has "stages: true". With only "report: true", it ' +
-  "gets each file when the key changes. Its user must be allowed to write rollout-reports/.";
+  'In the file of each agent, give the key an entry under "templates" with "stages: true". Then ' +
+  'start the agent, or send it SIGHUP. With only "report: true", it gets each file when the key ' +
+  "changes. Its user must be allowed to write rollout-reports/.";
 
 /** Reads only to make suggestions, and does without them if that fails. */
 export async function refusalAdvice(
@@ -153,6 +154,10 @@ async function reportingMachines(read: Read, key: string): Promise<string[]> {
 }
 
 function machineHints(unknown: readonly string[], known: readonly string[]): string[] {
+  const words = unknown.flatMap((machine) => machine.split(/[\s;]+/)).filter((word) => word !== "");
+  if (words.length > 0 && words.every((word) => known.includes(word))) {
+    return [`Separate the names by commas, without spaces: ${oneLine(shellWord(words.join()))}`];
+  }
   const near = unknown.slice(0, SUGGESTIONS_MAX).flatMap((machine) => similarNames(machine, known));
   if (near.length > 0) return [`Similar names that report: ${namesOf([...new Set(near)])}`];
   return known.length > 0 ? [`These report: ${namesOf(known)}`] : [];

@@ -128,6 +128,23 @@ test("a machine that does not come back is named, with its reason escaped", asyn
   assertHas(await deploy(NEW, "--dry-run"), "the present file has failed there: web1: \\x1b[2J");
 });
 
+test("a machine that had failed alike before casts doubt on the agent's file", async (t) => {
+  const { deploy, join } = await start(t, "");
+  await join("web1", { failureOf: (file) => (file === BAD ? "check: bad" : "status 404") });
+  assertHas(await deploy(NEW), "failed in the same way on web1", "address in the agent's file");
+  assert.doesNotMatch(await deploy(BAD), /same\s+way/);
+});
+
+test("names with spaces between them are shown with commas", async (t) => {
+  const { deploy } = await start(t);
+  assertHas(await deploy(NEW, "--machines=web1\tweb2"), "by commas, without spaces: web1,web2");
+});
+
+test("without reports, the advice says how an agent starts to report", async (t) => {
+  const { deploy } = await start(t, "");
+  assertHas(await deploy(NEW), 'under "templates" with "stages: true"', "send it SIGHUP");
+});
+
 test("the name of a machine is never shown as a command to run", async (t) => {
   const { deploy, join } = await start(t, "");
   await join("$ echo hello #", { failureOf: () => "down" });
