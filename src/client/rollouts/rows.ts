@@ -16,6 +16,8 @@ export interface MachineRow extends Pick<FileReport, "takesStages" | "assignment
   readonly state: "current" | "staged" | "behind" | "failed";
   /** Empty if the state is `current` or `staged`. */
   readonly reason: string;
+  /** The revision of the change that a machine which is behind lacks, if that is known. */
+  readonly awaitedRevision?: number | undefined;
 }
 
 export interface Rows {
@@ -92,7 +94,9 @@ function rowOf(pair: api.KeyValue, file: FileReport, present: States): MachineRo
   return { machine, lease, name, ...verdictOf(file, present), ...optional };
 }
 
-function verdictOf(file: FileReport, present: States): Pick<MachineRow, "state" | "reason"> {
+type Verdict = Pick<MachineRow, "state" | "reason" | "awaitedRevision">;
+
+function verdictOf(file: FileReport, present: States): Verdict {
   if (file.failure !== undefined) return { state: "failed", reason: file.failure };
   if (file.assignment?.kind === "staged") return { state: "staged", reason: "" };
   for (const keys of file.keys) {
@@ -101,11 +105,10 @@ function verdictOf(file: FileReport, present: States): Pick<MachineRow, "state" 
     const what = quoteText(keys.prefix);
     if (keys.revision === undefined)
       return { state: "behind", reason: `has not confirmed ${what} yet` };
-    const reason =
-      keys.count! > count
-        ? `still has a deleted key of ${what}`
-        : `has ${what} of revision ${keys.revision}, not ${revision}`;
-    return { state: "behind", reason };
+    if (keys.count! > count)
+      return { state: "behind", reason: `still has a deleted key of ${what}` };
+    const reason = `has ${what} of revision ${keys.revision}, not ${revision}`;
+    return { state: "behind", reason, awaitedRevision: revision };
   }
   return { state: "current", reason: "" };
 }

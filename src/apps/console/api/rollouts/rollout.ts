@@ -4,7 +4,7 @@ import { sourceOf, timesOf } from "../../../../client/history/index.ts";
 import { type MachineRow, readRows } from "../../../../client/rollouts/index.ts";
 import type { ApiRequest } from "../request.ts";
 import type { RolloutAnswer, RolloutRow, RolloutState } from "./rollout-types.ts";
-import { awaitedRevisionOf, sinceOf } from "./since.ts";
+import { sinceOf } from "./since.ts";
 import { getStages, readOf, textIn } from "./stages.ts";
 
 const ROWS_MAX = 100;
@@ -41,7 +41,7 @@ async function withAges(
   reportedAt: ReadonlyMap<string, number>,
 ): Promise<RolloutRow[]> {
   const keyRevision = await revisionOf(request, textIn(request, "name"));
-  const wanted = rows.flatMap((row) => [reportedAt.get(row.lease), awaitedRevisionOf(row)]);
+  const wanted = rows.flatMap((row) => [reportedAt.get(row.lease), row.awaitedRevision]);
   const revisions = [...new Set([keyRevision, ...wanted])].filter((it) => it !== undefined);
   const source = sourceOf(request.client, () => request.context);
   const times = await timesOf(source, revisions);
@@ -54,7 +54,7 @@ async function withAges(
       nowMs,
       reportMs: timeOf(reportedAt.get(lease)),
       keyMs: timeOf(keyRevision),
-      awaitedMs: timeOf(awaitedRevisionOf(row)),
+      awaitedMs: timeOf(row.awaitedRevision),
     });
     return { machine, lease, name, state, reason, ageMs: sinceMs && Math.max(0, nowMs - sinceMs) };
   });

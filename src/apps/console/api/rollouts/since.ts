@@ -11,14 +11,8 @@ export interface Times {
   readonly reportMs?: number | undefined;
   /** When the key whose page is open last changed. */
   readonly keyMs?: number | undefined;
-  /** The time of `awaitedRevisionOf`. */
+  /** The time of the row's `awaitedRevision`. */
   readonly awaitedMs?: number | undefined;
-}
-
-/** The revision of the change that a machine lacks. A row has it only in the reason of `readRows`. */
-export function awaitedRevisionOf({ state, reason }: MachineRow): number | undefined {
-  if (state !== "behind") return undefined;
-  return Number(/, not (\d{1,15})$/.exec(reason)?.[1]) || undefined;
 }
 
 /**
