@@ -44,9 +44,17 @@ test("only a stage that nobody has been undoing for a while is a warning", () =>
   assert.doesNotMatch(next, /--continue/);
 });
 
-test("many machines, a wrong clock and an unusual key give a short and usable finding", () => {
+test("many machines and a wrong clock give a short finding", () => {
   const batches = [Array.from({ length: 1000 }, (_, at) => `web${at}`)];
-  const { detail, next } = findingOf({ batches, openedAt: NOW + MINUTE }, { key: "my app" });
+  const { detail } = findingOf({ batches, openedAt: NOW + MINUTE });
   assert.match(detail, /less than a minute ago.* 1,000 machines: web0, .* web7 and 992 more\.$/);
-  assert.match(next, /`quordctl deploy 'my app' --abort`/);
+});
+
+test("a command names a key only if that is one plain word", () => {
+  assert.match(
+    findingOf({}, { key: "商店/app.yaml" }).next,
+    /`quordctl deploy 商店\/app.yaml --abort`/,
+  );
+  for (const key of ["a` and run `reboot", "my  app", "--yes", "a\nb", "k".repeat(1000)])
+    assert.match(findingOf({}, { key }).next, /`quordctl deploy KEY --abort`/);
 });

@@ -1,5 +1,4 @@
 /** An open stage is a note, because a trial may last for days. */
-import { quoteForShell } from "../../../common/base/index.ts";
 import type { Examination } from "../examine.ts";
 import type { ExaminedStage } from "../stages.ts";
 import { counted, type Finding, listOf, spanOf, type Unchecked } from "./finding.ts";
@@ -8,6 +7,8 @@ const MACHINES_SHOWN = 8;
 const TEXT_CHARS_MAX = 200;
 /** Allows for a difference between the clocks of this machine and the cluster. */
 const SLACK_MS = 60_000;
+/** Only such a key stands in a command. Quotes would not help, because the text is wrapped. */
+const PLAIN_WORD = /^(?!-)[\p{L}\p{N}_./:-]{1,200}$/u;
 
 export function stages({ stages: found, nowMs }: Examination): Finding[] {
   return found?.open.map((one) => findingOf(one, nowMs)) ?? [];
@@ -19,7 +20,7 @@ export function uncheckedStages({ stages: found }: Examination): Unchecked[] {
 
 function findingOf(examined: ExaminedStage, nowMs: number): Finding {
   const { key, stage, writtenAtMs = nowMs } = examined;
-  const word = /^\w[\w./:-]*$/.test(key) ? key : quoteForShell(key);
+  const word = PLAIN_WORD.test(key) ? key : "KEY";
   const [see, abort] = [`\`quordctl rollout ${word}\``, `\`quordctl deploy ${word} --abort\``];
   const seen = `${ageOf(nowMs - stage.openedAt)} ${machinesOf(examined)}${diffOf(examined)}`;
   if (stage.failure === undefined) {
