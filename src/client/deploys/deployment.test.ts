@@ -226,10 +226,10 @@ test("a trial stays on its machines, can be listed, can grow, and can be complet
   assert.deepEqual(await trial(undefined, "m3"), { kind: "staged", machines: ["m2", "m3"] });
   assert.deepEqual([files(), await stored()], ["old old,new old,new", "old v1 staged"]);
   const read: Parameters<typeof openStages>[0] = (request) => fixture.rpc.call(kv.range, request);
-  const [open] = await openStages(read, "shop");
+  const [open] = (await openStages(read, "shop")).stages;
   assert.equal(String(Buffer.from((await filesOfStage(read, open!)).staged!)), "new");
   assert.ok(isComplete(await deploy()));
-  assert.deepEqual(await openStages(read, ""), []);
+  assert.deepEqual((await openStages(read, "")).stages, []);
 });
 
 for (const [event, machine] of [

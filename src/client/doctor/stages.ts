@@ -12,7 +12,7 @@ import {
 import type { Reading, Survey } from "./survey.ts";
 
 /** Further stages are not read. Those that have ended count too, until a `deploy` removes them. */
-export const STAGES_MAX = 50;
+const STAGES_MAX = 50;
 /** The files of further stages are not read. */
 const DIFFS_MAX = 10;
 
@@ -22,7 +22,7 @@ export interface LineCounts {
 }
 
 export interface ExaminedStage extends Pick<OpenStage, "key" | "stage"> {
-  /** Undefined if the files were not read, and `missing` if the staged file is gone. */
+  /** Undefined if the staged file was not read, and `missing` if it was changed or deleted. */
   readonly lines?: LineCounts | "missing" | undefined;
   /** When the record of a stage with a failure was last written, if the cluster knows that. */
   readonly writtenAtMs?: number | undefined;
@@ -32,22 +32,6 @@ export interface Stages {
   readonly open: readonly ExaminedStage[];
   /** Why stages may be missing. */
   readonly gap?: string | undefined;
-}
-
-/** As `openStages`, but looks only at the first `STAGES_MAX`. `isCut` says that there are more. */
-export async function firstStages(
-  read: Read,
-  name: string,
-): Promise<{ readonly stages: readonly OpenStage[]; readonly isCut: boolean }> {
-  let [keysLeft, isCut] = [2 * STAGES_MAX, false];
-  const readFirst: Read = async (request) => {
-    if (!request.rangeEnd?.length) return await read(request);
-    const page = await read({ ...request, limit: keysLeft });
-    keysLeft -= page.kvs.length;
-    isCut = page.more && keysLeft <= 0;
-    return { ...page, more: page.more && !isCut };
-  };
-  return { stages: await openStages(readFirst, name), isCut };
 }
 
 /**
@@ -76,7 +60,7 @@ export async function examineStages(
   const open: ExaminedStage[] = [];
   if (!(await read(all).catch(() => undefined))?.count) return { open };
   try {
-    const { stages, isCut } = await firstStages(read, "");
+    const { stages, isCut } = await openStages(read, "", STAGES_MAX);
     for (const [at, one] of stages.entries()) {
       const { key, stage } = one;
       const lines = at < DIFFS_MAX ? await linesOf(read, one) : undefined;

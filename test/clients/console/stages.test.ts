@@ -138,3 +138,13 @@ test("rows have ages, also with a wrong clock, and none from an older reporter",
   );
   assert.equal(rows.find(({ machine }) => machine === "older")!.ageMs, undefined);
 });
+
+test("a key's stage is found behind any number of others, and is not in its folder", async (t) => {
+  const { open, staged } = await opened(t);
+  const [{ caller }, { abort }] = [await open(), await staged("shop")];
+  assert.deepEqual((await rollout(caller, "shop/")).stages, []);
+  await Promise.all(Array.from({ length: 51 }, (_, at) => staged(`shop/${at}`)));
+  const { stages, hasMoreStages } = await rollout(caller, "shop");
+  assert.deepEqual([stages.some(({ key }) => key === "shop"), hasMoreStages], [true, true]);
+  assert.equal(await caller.status(abort), 200);
+});

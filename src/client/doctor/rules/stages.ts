@@ -62,7 +62,7 @@ function machinesOf({ stage }: ExaminedStage): string {
 
 function diffOf({ lines }: ExaminedStage): string {
   if (lines === undefined) return "";
-  if (lines === "missing") return " The staged file was deleted.";
+  if (lines === "missing") return " The staged file was changed or deleted.";
   if (lines.added + lines.removed === 0) return " The file has the same lines as the key.";
   return ` The file adds ${counted(lines.added, "line")} and removes ${counted(lines.removed, "line")}.`;
 }

@@ -73,7 +73,7 @@ async function readStages(
   const warn = (error: unknown): undefined =>
     void ctl.err(`Warning: cannot read the stages: ${oneLine(describeError(error))}\n`);
   const stages: ShownStage[] = [];
-  for (const open of (await openStages(read, name).catch(warn)) ?? []) {
+  for (const open of (await openStages(read, name).catch(warn))?.stages ?? []) {
     const diff = keysOnly ? undefined : await stageDiff(read, open, ctl.flags.hex).catch(warn);
     stages.push({ ...open, diff });
   }

@@ -48,7 +48,7 @@ export function stageJson({ key, stage, diff }: ShownStage): object {
 /** The shortened differences between the key and the staged file. Rejects as `read` does. */
 export async function stageDiff(read: Read, open: OpenStage, hex: boolean): Promise<string[]> {
   const { present, staged } = await filesOfStage(read, open);
-  if (staged === undefined) return ["(somebody has deleted the staged file)"];
+  if (staged === undefined) return ["(somebody has changed or deleted the staged file)"];
   // Most calls of `rollout` find no stage, and start faster without this code.
   const { valueDiff } = await import("../../changes/index.ts");
   const empty = decodeMessage(api.KeyValue, new Uint8Array(0));

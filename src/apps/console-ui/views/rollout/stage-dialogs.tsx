@@ -58,7 +58,9 @@ export function StageDialog({ stage, onClose }: Props): VNode {
       <Loaded load={load} needs="the permission to read the key and its stage">
         {({ before, after }) =>
           after === undefined ? (
-            <Notice tone="warning">Somebody has deleted the staged file. Abort the stage.</Notice>
+            <Notice tone="warning">
+              Somebody has changed or deleted the staged file. Abort the stage.
+            </Notice>
           ) : (
             <Diff
               name={key}

@@ -36,7 +36,7 @@ export interface StagesAnswer {
   readonly hasMoreStages: boolean;
 }
 
-/** The answer of `GET /api/stage/files?key=&id=`. `staged` is missing if it was deleted. */
+/** The answer of `GET /api/stage/files?key=&id=`. A changed or deleted `staged` is missing. */
 export interface StageFiles {
   readonly present: { readonly valueBase64: string };
   readonly staged?: { readonly valueBase64: string } | undefined;

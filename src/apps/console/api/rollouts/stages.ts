@@ -5,13 +5,20 @@ import {
   EMPTY_BYTES,
 } from "../../../../common/base/index.ts";
 import { kv, within } from "../../../../client/core/index.ts";
-import { firstStages } from "../../../../client/doctor/index.ts";
 import type { Read } from "../../../../client/history/index.ts";
-import { filesOfStage, type OpenStage, readRows } from "../../../../client/rollouts/index.ts";
+import {
+  filesOfStage,
+  type OpenStage,
+  openStages,
+  readRows,
+} from "../../../../client/rollouts/index.ts";
 import { keyJson, Problem } from "../../../../server/http-api/index.ts";
 import type { ApiRequest } from "../request.ts";
 import { cut, MACHINES_MAX, STAGE_GONE } from "./aborts.ts";
 import type { StageFiles, StagesAnswer } from "./rollout-types.ts";
+
+/** Further stages of a folder are not read. */
+const STAGES_MAX = 50;
 
 export function readOf({ client, context }: ApiRequest): Read {
   return (request) => client.call(kv.range, request, context);
@@ -23,7 +30,7 @@ export function textIn({ query }: ApiRequest, parameter: string): string {
 
 /** Reads no file, so a page may poll it. */
 export async function getStages(request: ApiRequest): Promise<StagesAnswer> {
-  const { stages, isCut } = await firstStages(readOf(request), textIn(request, "name"));
+  const { stages, isCut } = await openStages(readOf(request), textIn(request, "name"), STAGES_MAX);
   const infos = stages.map(({ key, stage }) => {
     const machines = stage.batches.flat();
     return Object.assign(keyJson(anyTextToBytes(key)), {
@@ -60,7 +67,7 @@ export async function abortStage(request: ApiRequest): Promise<object> {
 async function namedStage(request: ApiRequest): Promise<OpenStage> {
   const [key, id] = [textIn(request, "key"), textIn(request, "id")];
   if (key === "" || id === "") throw new Problem(400, "name a key, and the id of its stage");
-  const { stages } = await firstStages(readOf(request), key);
+  const { stages } = await openStages(readOf(request), key, STAGES_MAX);
   const found = stages.find((one) => one.key === key && one.stage.id === id);
   if (found === undefined) throw new Problem(409, STAGE_GONE);
   return found;
