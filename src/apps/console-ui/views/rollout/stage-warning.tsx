@@ -34,6 +34,9 @@ export function StageWarning({ of, isPartial = false }: Props): VNode | null {
     return of.key === undefined ? startsWith(key, of.prefix) : equalBytes(key, of.key);
   };
   const [first, ...more] = data?.stages.map(keyOf).filter(isWritten) ?? [];
+  // The answer has a key's own stage, however many others there are.
+  if (first === undefined && data?.hasMoreStages && scope.key === undefined)
+    return <Notice tone="warning">This may end an open stage: there are too many to check.</Notice>;
   if (first === undefined) return null;
   return (
     <Notice tone="warning">
