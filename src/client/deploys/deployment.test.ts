@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SILENT } from "../rollouts/index.ts";
 import { until } from "../../../test/lib/until.ts";
 import { textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
@@ -7,7 +8,7 @@ import { kv } from "../core/index.ts";
 import { filesOfStage, openStages } from "../rollouts/index.ts";
 import type { Outcome } from "./index.ts";
 import { isComplete, KEY, startStory } from "./stories.testkit.ts";
-import { GONE, SILENT } from "./verdicts.ts";
+import { GONE } from "./verdicts.ts";
 
 const file = textToBytes("new");
 const [LEAVE, CRASH] = [{ withdraw: true }, { withdraw: false }];

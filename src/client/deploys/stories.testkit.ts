@@ -2,68 +2,14 @@
 import type { TestContext } from "node:test";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { until } from "../../../test/lib/until.ts";
-import { bytesToText, textToBytes } from "../../common/base/index.ts";
-import { sleep } from "../../common/timers/index.ts";
+import { textToBytes } from "../../common/base/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import type { TestOptions } from "../../server/embedded/index.ts";
-import { type Client, kv, rangesOf } from "../core/index.ts";
-import {
-  assignmentOf,
-  decodeStage,
-  fileKeyOf,
-  recordKeyOf,
-  Reporter,
-  stateOf,
-} from "../rollouts/index.ts";
 import { type DeployEvent, Deployment, type Outcome, type Request } from "./index.ts";
+import { Machine } from "./machine.testkit.ts";
 
 export const KEY = "shop/a";
-const SELECTION = { prefix: KEY, isExact: true };
 const PACE = { batch: "2", holdMs: 500, waitMs: 15_000 };
-
-/** A file that contains `bad:NAME` fails on that machine. */
-export class Machine {
-  /** Each file that the machine has taken, in order. */
-  readonly files: string[] = [];
-  /** Makes the present file fail. */
-  failure: string | undefined;
-  /** While this is set, the machine renews its lease and does nothing else. */
-  isStuck = false;
-  #isStopped = false;
-  readonly #reporter: Reporter;
-
-  constructor(rpc: Client, name: string, takesStages: true | undefined) {
-    this.#reporter = new Reporter(rpc, { machine: name, ttlSeconds: 10, onError: () => {} });
-    void (async () => {
-      for (; !this.#isStopped; await sleep(200))
-        if (!this.isStuck) await this.#follow(rpc, name, takesStages).catch(() => {});
-    })();
-  }
-
-  /** Without `withdraw`, the report stays until its lease ends. */
-  stop({ withdraw }: { readonly withdraw: boolean }): Promise<void> {
-    this.#isStopped = true;
-    return this.#reporter.close({ withdraw });
-  }
-
-  async #follow(rpc: Client, name: string, takesStages: true | undefined): Promise<void> {
-    const success = [KEY, recordKeyOf(KEY), fileKeyOf(KEY)].map((key) => ({
-      requestRange: { key: textToBytes(key) },
-    }));
-    const { responses } = await rpc.call(kv.txn, { success });
-    const [key, record, staged] = rangesOf(responses).map(({ kvs }) => kvs[0]);
-    const stage = takesStages && record && decodeStage(record.value);
-    const assignment = assignmentOf(stage, key!.modRevision, name);
-    const isStaged = assignment?.kind === "staged";
-    const file = bytesToText((isStaged ? staged : key)!.value);
-    if (file !== this.files.at(-1)) {
-      this.files.push(file);
-      this.failure = file.includes(`bad:${name}`) ? "check" : undefined;
-    }
-    const keys = [isStaged ? SELECTION : stateOf(SELECTION, [key!])];
-    this.#reporter.set({ name: "f", keys, failure: this.failure, takesStages, assignment });
-  }
-}
 
 /** Called once, at the first event whose line begins with the name. */
 type Hooks = Readonly<Record<string, (stop: () => void) => unknown>>;
@@ -75,7 +21,10 @@ function lineOf(event: DeployEvent): string {
   return isList ? `${event.kind} ${event.machines}` : event.kind;
 }
 
-/** The key has the file `old`, and so have the machines `m1` to `mCOUNT`. */
+/**
+ * The key has the file `old`, and so have the machines `m1` to `mCOUNT`. A file that contains
+ * `bad:NAME` fails on that machine.
+ */
 export async function startStory(t: TestContext, count: number, options?: TestOptions) {
   useVirtualTime(t);
   const user = options?.users && { user: { name: "root", password: "pw" } };
@@ -86,7 +35,11 @@ export async function startStory(t: TestContext, count: number, options?: TestOp
   const keysUnder = async (prefix: string): Promise<string[]> =>
     (await client.range({ prefix }).toArray()).map(({ key }) => key);
   const join = async (name: string, { takesStages = true } = {}): Promise<void> => {
-    const machine = (machines[name] = new Machine(fixture.rpc, name, takesStages || undefined));
+    const machine = (machines[name] = new Machine(fixture.rpc, name, KEY, {
+      takesStages: takesStages || undefined,
+      ttlSeconds: 10,
+      failureOf: (file) => (file.includes(`bad:${name}`) ? "check" : undefined),
+    }));
     t.after(() => machine.stop({ withdraw: false }));
     await until(async () => (await keysUnder(`rollout-reports/${name}/`)).length > 0);
   };

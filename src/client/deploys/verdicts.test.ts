@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SILENT } from "../rollouts/index.ts";
 import { FAILED, readingOf, STAGED } from "./testkit.ts";
-import { GONE, presenceOf, SILENT, verdictOf } from "./verdicts.ts";
+import { GONE, presenceOf, verdictOf } from "./verdicts.ts";
 
 test("a machine is done, has failed, is gone or is pending", () => {
   const reading = readingOf({ done: STAGED, bad: FAILED, slow: {}, unasked: FAILED });

@@ -1,10 +1,9 @@
 /** What a reading of the reports means for a deployment. */
-import type { Assignment, MachineRow } from "../rollouts/index.ts";
+import { type Assignment, type MachineRow, SILENT } from "../rollouts/index.ts";
 import type { Reading } from "./fleet.ts";
 import type { Problem } from "./outcome.ts";
 
 export const GONE = "no longer reports";
-export const SILENT = "has not renewed its lease: it may be paused, cut off or gone";
 
 /** The machines that have not done what they were asked to. */
 export interface Verdict {

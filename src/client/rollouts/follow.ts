@@ -9,7 +9,7 @@ import {
 } from "../core/index.ts";
 import type { Read } from "../history/index.ts";
 import { Departures } from "./departures.ts";
-import { Renewals } from "./renewals.ts";
+import { Renewals, SILENT } from "./renewals.ts";
 import { type MachineRow, readRows, type Rows } from "./rows.ts";
 import { followStreams } from "./streams.ts";
 
@@ -73,8 +73,7 @@ export async function followRollout(client: Client, options: RolloutOptions): Pr
 }
 
 function asSilent(row: MachineRow): MachineRow {
-  const reason = "has not renewed its lease: it may be paused, cut off or gone";
-  return { ...row, state: "behind", reason };
+  return { ...row, state: "behind", reason: SILENT };
 }
 
 /** What is known of the machines since a watch stream has opened. A restore would break it. */

@@ -9,7 +9,7 @@
 export { followRollout, type Rollout } from "./follow.ts";
 export { followedKeys } from "./followed-keys.ts";
 export { filesOfStage, type OpenStage, openStages } from "./open-stages.ts";
-export { Renewals } from "./renewals.ts";
+export { Renewals, SILENT } from "./renewals.ts";
 export {
   type FileReport,
   type KeysState,

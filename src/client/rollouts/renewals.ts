@@ -1,5 +1,8 @@
 import { type CallContext, type Client, lease, pipelined } from "../core/index.ts";
 
+/** The reason for a machine without a sign of life. */
+export const SILENT = "has not renewed its lease: it may be paused, cut off or gone";
+
 /** What members have said of one lease. */
 export interface Observed {
   /** The remaining time in the last answer, rounded down, and the term of that answer. */

@@ -7,7 +7,7 @@ import { execFile, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { Machine } from "../../../src/commands/quordctl/deploy/testkit.ts";
+import { Machine } from "../../../src/client/deploys/machine.testkit.ts";
 import { Recorder } from "../../../src/commands/quordutl/backup/testkit.ts";
 import { Maintenance } from "../../lib/api.ts";
 import { ctlProgram, utlProgram } from "../../lib/binaries.ts";

@@ -6,8 +6,8 @@ import { PATIENT, startFixture } from "../../../../test/lib/clients/fixture.ts";
 import { until } from "../../../../test/lib/until.ts";
 import { useVirtualTime } from "../../../common/timers/testkit.ts";
 import type { TestOptions } from "../../../server/embedded/index.ts";
+import { Machine, type MachineOptions } from "../../../client/deploys/machine.testkit.ts";
 import { main } from "../main.ts";
-import { Machine, type MachineOptions } from "./testkit.ts";
 
 const KEY = "shop/app.yaml";
 const [OLD, NEW, BAD] = ["workers: 1\n", "workers: 2\n", "workers: bad\n"];
