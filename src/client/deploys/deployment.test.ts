@@ -88,6 +88,14 @@ test("the key's own file is only waited for", async (t) => {
   assert.deepEqual([lines, await stored()], [[], "old v1"]);
 });
 
+test("a stage that a put has ended is removed, even if the key has the file already", async (t) => {
+  const { deploy, client, stored } = await startStory(t, 1);
+  await deploy("new", {}, { machines: ["m1"] });
+  await client.put(KEY, "new");
+  assert.ok(isComplete(await deploy("new")));
+  assert.equal(await stored(), "new v2");
+});
+
 test("after a failure the failed machine goes back first, and then batch by batch", async (t) => {
   const { deploy, lines, files, stored } = await startStory(t, 4);
   let midway = "";

@@ -84,7 +84,11 @@ export class Deployment {
   async run(plan: Plan): Promise<Outcome> {
     this.#stage = plan.stage;
     this.#calls.outageMs = plan.stage.pace.waitMs;
-    if (plan.isUnchanged) return this.#finish(plan, plan.present.modRevision, plan.reporting);
+    if (plan.isUnchanged) {
+      // This command needs no right to write, and an ended stage has no effect.
+      await this.removeEnded().catch(() => {});
+      return this.#finish(plan, plan.present.modRevision, plan.reporting);
+    }
     await this.#keys.write(plan.stage, plan.isOpen ? undefined : plan.file);
     let machines: readonly string[];
     try {
