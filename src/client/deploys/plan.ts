@@ -7,6 +7,7 @@ import { type Reading, takesPart } from "./fleet.ts";
 import { namedBy } from "./hold.ts";
 import type { Problem } from "./outcome.ts";
 import { type Found, openStageOf } from "./stage-keys.ts";
+import { verdictOf } from "./verdicts.ts";
 
 /** The wait covers the defaults of an agent: 30 s each for `check` and `reload`, 60 s for `healthy`. */
 export const DEFAULT_PACE: Pace = { batch: "25%", holdMs: 10_000, waitMs: 180_000 };
@@ -62,6 +63,8 @@ export interface Plan extends Subject {
   readonly unstaged: readonly string[];
   /** The machines on which the present file has failed. They come first, as they are down anyway. */
   readonly failed: readonly Problem[];
+  /** The named machines on which the staged file has failed. With any, the plan will be undone. */
+  readonly stagedFailures: readonly Problem[];
 }
 
 /** What is new about a command, which a pure step cannot draw. */
@@ -136,7 +139,9 @@ export function planOf(
   const batches = isUnchanged ? [] : batchesOf(order, pace.batch, shape);
   const [isTrial, reporting] = [wanted !== undefined, [...machines.keys()].filter(counts).length];
   const who = { reporting, named: [...named], batches, unstaged, failed };
-  return { ...subject, isUnchanged, isTrial, ...who };
+  const assignment = { stage: subject.stage.id, kind: "staged" } as const;
+  const stagedFailures = verdictOf(reading, who.named, assignment).failed;
+  return { ...subject, isUnchanged, isTrial, ...who, stagedFailures };
 }
 
 function refuseIfAny(

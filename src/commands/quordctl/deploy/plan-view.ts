@@ -90,8 +90,16 @@ export function untriedWarning(plan: Plan): Advice | undefined {
   ];
 }
 
+/** What to say if `--continue` can only take the machines back. */
+export function failedTrialAdvice({ stagedFailures }: Plan): Advice | undefined {
+  if (stagedFailures.length === 0) return undefined;
+  const what = "the staged file has failed, so --continue takes all machines back";
+  return [what, ...problemLines(stagedFailures), "To go on without a machine, name it in --skip."];
+}
+
 export function questionOf(plan: Plan): string {
   const { batches, isTrial, reporting, named } = plan;
+  if (plan.stagedFailures.length > 0) return "Take the machines back to the key's file?";
   if (isTrial) return `Stage the file on ${counted(named.length + batches.flat().length)}?`;
   if (isUntried(plan)) return "Give the file to all machines at once?";
   if (batches.length === 0) return "Change the key?";

@@ -191,6 +191,15 @@ test("a trial stays open, refuses another file, and is finished by --continue", 
   assert.equal(await value(), NEW);
 });
 
+test("--continue says first if the trial has failed, and its dry run fails", async (t) => {
+  const { deploy, said, machines } = await start(t, "web1 web2");
+  await deploy(NEW, "--machines=web1");
+  machines[0]!.failure = "healthy: no longer passes";
+  const news = ["the staged file has failed", "web1: healthy: no longer passes"];
+  assertHas(await said(`deploy ${KEY} --continue --dry-run`), "1 changed", ...news);
+  assertHas(await said(`deploy ${KEY} --continue --yes`), "1 changed", ...news, "Going back: web1");
+});
+
 test("--abort asks, and succeeds only if all machines come back", async (t) => {
   const { deploy, begin, said, machines, stageKeys } = await start(t, "web1");
   await deploy(NEW, "--machines=web1");
