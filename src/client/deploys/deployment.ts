@@ -41,6 +41,8 @@ class BatchFailed extends Error {
  * `StatusError`. Call `close` at the end.
  */
 export class Deployment {
+  /** True from the sending of the key's put on. Without an answer, the put may still be applied. */
+  mayHaveCommitted = false;
   readonly #key: string;
   readonly #onEvent: (event: DeployEvent) => void;
   readonly #closing = new AbortController();
@@ -101,6 +103,7 @@ export class Deployment {
       return this.#goBack(error.failures);
     }
     if (plan.isTrial) return { kind: "staged", machines };
+    this.mayHaveCommitted = true;
     const revision = await this.#keys.commit(plan.file);
     this.#onEvent({ kind: "committed", revision });
     return this.#finish(plan, revision, machines.length);

@@ -17,7 +17,7 @@ export interface Ending {
 
 /** How far a command has come. `confirming` waits for a file that the key had before. */
 export type Phase =
-  | { readonly kind: "planning" | "staging" | "undoing" | "confirming" }
+  | { readonly kind: "planning" | "staging" | "undoing" | "committing" | "confirming" }
   | { readonly kind: "committed"; readonly revision: number };
 
 type Of<Kind> = Extract<Outcome, { kind: Kind }>;
@@ -102,6 +102,13 @@ export function stateLines(ctl: Ctl, key: string, phase: Phase): [string, ...str
         "The stage stays as it is, and so do the machines.",
         ...stageWays(ctl, key, { isUndoing: phase.kind === "undoing" }),
       ];
+    case "committing":
+      return [
+        "The put of the key was sent, and may have been applied.",
+        ...rollout,
+        "If the stage is still open:",
+        ...stageWays(ctl, key).slice(1),
+      ];
     case "committed":
       return [
         `The key HAS changed, at revision ${phase.revision}.`,
@@ -123,7 +130,7 @@ export function endedAdvice(ctl: Ctl, key: string, { changed }: StageEnded, phas
       rollout,
     ];
   }
-  const hadStage = phase.kind === "staging" || phase.kind === "undoing";
+  const hadStage = ["staging", "undoing", "committing"].includes(phase.kind);
   return [
     hadStage
       ? `a put or a delete of ${name} has ended the stage`

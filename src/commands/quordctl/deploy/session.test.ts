@@ -4,6 +4,9 @@ import { PassThrough } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { PATIENT, startFixture } from "../../../../test/lib/clients/fixture.ts";
 import { until } from "../../../../test/lib/until.ts";
+import { bytesToText } from "../../../common/base/index.ts";
+import type { api, Init } from "../../../wire/proto/index.ts";
+import { Client } from "../../../client/core/index.ts";
 import { useVirtualTime } from "../../../common/timers/testkit.ts";
 import type { TestOptions } from "../../../server/embedded/index.ts";
 import { Machine, type MachineOptions } from "../../../client/deploys/machine.testkit.ts";
@@ -198,6 +201,23 @@ test("--continue says first if the trial has failed, and its dry run fails", asy
   const news = ["the staged file has failed", "web1: healthy: no longer passes"];
   assertHas(await said(`deploy ${KEY} --continue --dry-run`), "1 changed", ...news);
   assertHas(await said(`deploy ${KEY} --continue --yes`), "1 changed", ...news, "Going back: web1");
+});
+
+test("a command that stops during its last write does not say that the stage stays", async (t) => {
+  const { deploying } = await start(t, "web1");
+  const command = deploying(NEW);
+  const { call } = Client.prototype;
+  t.mock.method(
+    Client.prototype,
+    "call",
+    function (this: Client, ...args: Parameters<typeof call>) {
+      const [first] = (args[1] as Init<api.TxnRequest>).success ?? [];
+      const put = first?.requestPut;
+      if (put?.value && bytesToText(put.key!) === KEY) void command.interrupt();
+      return call.apply(this, args);
+    },
+  );
+  assertHas(await command.ended, "5 changed", "may have been applied", CONTINUE);
 });
 
 test("--abort asks, and succeeds only if all machines come back", async (t) => {

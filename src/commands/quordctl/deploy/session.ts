@@ -162,7 +162,9 @@ class Session {
 
   /** Throws `Exit`, or `error` if that is a bug. */
   async #explain(error: unknown): Promise<never> {
-    const [ctl, task, phase] = [this.#ctl, this.#task, this.#phase];
+    const [ctl, task] = [this.#ctl, this.#task];
+    const isUnsure = this.#phase.kind === "staging" && this.#deployment.mayHaveCommitted;
+    const phase: Phase = isUnsure ? { kind: "committing" } : this.#phase;
     const state = stateLines(ctl, task.key, phase);
     const isPlanning = phase.kind === "planning";
     if (this.#signal.aborted) {
