@@ -56,6 +56,18 @@ test("a machine is behind after a put and after a delete, also once they are com
   assert.equal(await listed(), `m1 behind has "shop/" of revision 3, not ${revision}`);
 });
 
+test("two living reporters of one machine and file cause a warning", async (t) => {
+  const { machine, follow, client } = await start(t);
+  for (const name of ["m1", "m1", "m2"]) {
+    const keys = [stateOf(SHOP, await client.range(SHOP).toArray())];
+    const { reporter } = machine(name);
+    for (const file of ["/etc/a", "program"]) reporter.set({ name: file, keys });
+  }
+  const { isComplete, warnings } = await follow("shop", { min: 3, waitMs: 30_000 });
+  assert.ok(isComplete);
+  assert.deepEqual(warnings, ["m1 reports on /etc/a 2 times: two agents must not write one file"]);
+});
+
 test("a name finds the files that follow it, its folder, or a prefix around it", async (t) => {
   const { machine, follow, report } = await start(t);
   const { reporter } = machine("m1");

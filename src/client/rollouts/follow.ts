@@ -1,3 +1,4 @@
+import { isAbsolute } from "node:path";
 import { sleep } from "../../common/timers/index.ts";
 import {
   type CallContext,
@@ -76,6 +77,18 @@ function asSilent(row: MachineRow): MachineRow {
   return { ...row, state: "behind", reason: SILENT };
 }
 
+/**
+ * Agents name their files by absolute paths, while `run` may start one program many times. A
+ * restarted agent also has two reports for a while, but its old one is silent.
+ */
+function doubled(rows: readonly MachineRow[], silent: ReadonlySet<string>): string[] {
+  const living = rows.filter(({ lease, name }) => !silent.has(lease) && isAbsolute(name));
+  const groups = Map.groupBy(living, ({ machine, name }) => `${machine} reports on ${name}`);
+  return [...groups]
+    .filter(([, same]) => same.length > 1)
+    .map(([what, same]) => `${what} ${same.length} times: two agents must not write one file`);
+}
+
 /** What is known of the machines since a watch stream has opened. A restore would break it. */
 interface Evidence {
   readonly renewals: Renewals;
@@ -138,7 +151,7 @@ class Reader {
       isComplete: isReported && silent.size === 0 && departed.failed.length === 0,
       machines: reportedAt.size,
       rows: [...shown, ...departed.failed],
-      warnings: [...warnings, ...departed.warnings],
+      warnings: [...warnings, ...departed.warnings, ...doubled(rows, silent)],
     };
     return { rollout, isReported: isReported && departed.failed.length === 0 };
   }
