@@ -16,9 +16,13 @@ export interface HealthCheck {
   /**
    * Runs the check at once, and then repeatedly until the signal aborts. Resolves when the last run
    * has ended. Calls `onVerdict` when enough of these runs in a row agree; without a value if they
-   * pass.
+   * pass. Calls `onFailedRun` after each run that fails, since a check that flaps has no verdict.
    */
-  run(signal: AbortSignal, onVerdict: (failure?: Unhealthy) => void): Promise<void>;
+  run(
+    signal: AbortSignal,
+    onVerdict: (failure?: Unhealthy) => void,
+    onFailedRun: (failure: Unhealthy) => void,
+  ): Promise<void>;
 }
 
 export type HealthState =
@@ -46,7 +50,7 @@ export class Health {
     let [last, hasPassed]: [Unhealthy | undefined, boolean] = [undefined, false];
     const timer = after(this.#check.withinMs, () => this.#set(failed(late, last)));
     signal.addEventListener("abort", () => timer.stop());
-    const runs = this.#check.run(signal, (failure) => {
+    const onVerdict = (failure?: Unhealthy): void => {
       if (signal.aborted) return;
       last = failure;
       if (failure === undefined) {
@@ -55,7 +59,8 @@ export class Health {
         this.#set({ kind: "passing" });
       } else if (hasPassed) this.#set(failed("no longer passes", failure));
       else if (this.state.kind === "failed") this.#set(failed(late, failure));
-    });
+    };
+    const runs = this.#check.run(signal, onVerdict, (failure) => (last = failure));
     this.#ended = this.#ended.then(() => runs);
   }
 

@@ -11,7 +11,7 @@
  * text (`trust.ts`).
  */
 export { batchesOf } from "./grouping.ts";
-export type { HealthCheck } from "./health.ts";
+export type { HealthCheck, Unhealthy } from "./health.ts";
 export type { Sources } from "./inputs.ts";
 export { type RunningTemplate, startTemplates } from "./runner.ts";
 export { ALL_SERVICES } from "./mistakes.ts";

@@ -58,14 +58,16 @@ export class Check {
     if (verdict !== undefined) this.#decide(verdict, performance.now());
   }
 
-  /** Resolves when the signal has aborted, and the last run has ended. */
-  async run(probe: Probe, signal: AbortSignal): Promise<void> {
+  /** Resolves when the signal has aborted, and the last run has ended. `onRun` gets each result. */
+  async run(probe: Probe, signal: AbortSignal, onRun?: (result: Verdict) => void): Promise<void> {
     const { intervalMs, timeoutMs } = this.#schedule;
     // The first pause is shortened at random, so that an agent's checks do not all run at once.
     for (let pauseMs = intervalMs * (1 - Math.random() / 2); ; pauseMs = intervalMs) {
       const pause = sleep(pauseMs, signal);
       const result = await attempt(probe, timeoutMs, signal);
-      if (!signal.aborted) this.record(result);
+      if (signal.aborted) return;
+      onRun?.(result);
+      this.record(result);
       await pause;
       if (signal.aborted) return;
     }

@@ -1,5 +1,5 @@
 /** The key `healthy` of a file: a check of the program that reads the file. */
-import type { HealthCheck } from "../../templates/index.ts";
+import type { HealthCheck, Unhealthy } from "../../templates/index.ts";
 import type { Setting } from "../setting.ts";
 import { Check } from "./check.ts";
 import { probeOf } from "./probes.ts";
@@ -34,17 +34,18 @@ export function healthCheckOf(settings: HealthySettings): HealthCheck {
   const probe = probeOf(settings.target);
   return {
     withinMs: settings.withinMs,
-    run: (signal, onVerdict) => {
+    run: (signal, onVerdict, onFailedRun) => {
       const check = new Check(settings, ({ health, reason }) => {
-        onVerdict(
-          health === "passing" ? undefined : { summary: summaryOf(reason), details: reason },
-        );
+        onVerdict(health === "passing" ? undefined : unhealthyOf(reason));
       });
-      return check.run(probe, signal);
+      return check.run(probe, signal, ({ health, reason }) => {
+        if (health === "failing") onFailedRun(unhealthyOf(reason));
+      });
     },
   };
 }
 
-function summaryOf(reason: string): string {
-  return PUBLIC_PARTS.map((part) => part.exec(reason)?.[1]).find(Boolean) ?? "see the agent's log";
+function unhealthyOf(reason: string): Unhealthy {
+  const summary = PUBLIC_PARTS.map((part) => part.exec(reason)?.[1]).find(Boolean);
+  return { summary: summary ?? "see the agent's log", details: reason };
 }
