@@ -119,6 +119,18 @@ export function stateLines(ctl: Ctl, key: string, phase: Phase): [string, ...str
   }
 }
 
+/** An agent keeps its file while the key is missing, so a delete takes no machine back. */
+export function deletedAdvice(ctl: Ctl, key: string): Advice {
+  return [
+    `the key ${quoteText(key)} does not exist, so no stage of it is open`,
+    "If it was deleted, each machine keeps the file that it has, even a staged one.",
+    "To give all machines the same file, at once:",
+    `${commandLine(ctl, "put", [key])} < FILE`,
+    "To see the key's earlier files:",
+    commandLine(ctl, "history", [key]),
+  ];
+}
+
 export function endedAdvice(ctl: Ctl, key: string, { changed }: StageEnded, phase: Phase): Advice {
   const name = quoteText(key);
   const rollout = commandLine(ctl, "rollout", [key]);
@@ -133,8 +145,8 @@ export function endedAdvice(ctl: Ctl, key: string, { changed }: StageEnded, phas
   const hadStage = ["staging", "undoing", "committing"].includes(phase.kind);
   return [
     hadStage
-      ? `a put or a delete of ${name} has ended the stage`
-      : `a put or a delete has changed ${name} while this command waited for the machines`,
+      ? `a write of ${name} has ended the stage`
+      : `a write has changed ${name} while this command waited for the machines`,
     "All machines now use the key as it is. To see who has changed it, and what the machines have:",
     commandLine(ctl, "history", [key], "--keys-only"),
     rollout,

@@ -304,6 +304,21 @@ test("a put ends the stage, whose keys the command then removes", async (t) => {
   }
 });
 
+test("a delete ends the stage, and the command says that its file stays on the machines", async (t) => {
+  const { deploying, deploy, said, client } = await start(t);
+  const stays = "each machine keeps the file that it has, even a staged one";
+  const running = deploying(NEW, "--hold=1h");
+  await running.shows("holding");
+  await client.delete(KEY);
+  const shown = await running.ended;
+  assertHas(shown, "1 changed", stays, `quordctl put ${KEY} < FILE`);
+  assert.doesNotMatch(shown, /now use the key/);
+  await client.put(KEY, OLD);
+  await deploy(NEW, "--machines=web1");
+  await client.delete(KEY);
+  assertHas(await said(`deploy ${KEY} --abort --yes`), "1 Error", stays);
+});
+
 test("a failure of a machine without stages says that the key has changed", async (t) => {
   const { deploy, join, said, value } = await start(t, "");
   await join("old1", { takesStages: undefined });

@@ -4,6 +4,7 @@
  * `permissions.ts` and `endings.ts` word the last message, with the parts in `messages.ts`.
  * `rollout-view.ts` and `stage-view.ts` also serve `quordctl rollout`.
  */
+import { anyTextToBytes } from "../../../common/base/index.ts";
 import { type Advice, EXIT, Exit } from "../../../common/command-line/index.ts";
 import {
   type Client,
@@ -26,7 +27,7 @@ import type { Ctl } from "../ctl.ts";
 import { aborted, interrupts } from "../interrupts.ts";
 import { reasonOf } from "../rollback/failures.ts";
 import { Display } from "./display.ts";
-import { endedAdvice, endingOf, type Phase, stateLines } from "./endings.ts";
+import { deletedAdvice, endedAdvice, endingOf, type Phase, stateLines } from "./endings.ts";
 import { counted, fail, oneLine, say, stageWays } from "./messages.ts";
 import { isDenied, permissionAdvice } from "./permissions.ts";
 import { failedTrialAdvice, planJson, planView, questionOf, untriedWarning } from "./plan-view.ts";
@@ -177,12 +178,12 @@ class Session {
     if (error instanceof Refused) {
       const isOver =
         task.path === undefined && ["noStage", "keyMissing"].includes(error.refusal.kind);
-      if (isOver) await this.#removeEnded();
+      if (isOver) await this.#afterEndedStage();
       const refusal = isOver ? ({ kind: "noStage" } as const) : error.refusal;
       fail(ctl, await refusalAdvice(ctl, this.#read, task, refusal));
     }
     if (error instanceof StageEnded) {
-      if (error.changed === "key") await this.#removeEnded();
+      if (error.changed === "key") await this.#afterEndedStage();
       fail(ctl, endedAdvice(ctl, task.key, error, phase));
     }
     if (isDenied(error)) {
@@ -193,8 +194,12 @@ class Session {
     throw error instanceof StatusError ? new Exit(EXIT.error, describeError(error)) : error;
   }
 
-  /** An ended stage has no effect, so nothing is lost if it cannot be removed. */
-  async #removeEnded(): Promise<void> {
-    if (!this.#task.isDryRun) await this.#deployment.removeEnded().catch(() => {});
+  /** Removes what is left of the stage. Throws `Exit` if the key is missing. */
+  async #afterEndedStage(): Promise<void> {
+    const { key, isDryRun } = this.#task;
+    // An ended stage has no effect, so nothing is lost if it cannot be removed.
+    if (!isDryRun) await this.#deployment.removeEnded().catch(() => {});
+    const found = await this.#read({ key: anyTextToBytes(key), keysOnly: true }).catch(() => {});
+    if (found?.kvs.length === 0) fail(this.#ctl, deletedAdvice(this.#ctl, key));
   }
 }
