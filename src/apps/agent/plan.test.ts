@@ -243,7 +243,10 @@ test("stages implies a report, and the address of healthy is one of this host", 
 test("a mistake in stages or healthy is refused with the way out", async () => {
   for (const [text, error] of [
     [copyWith("stages: true, report: false"), /remove report: false/],
-    ["templates:\n  - {source: t, target: out, stages: true}", /stages needs key/],
+    [
+      "templates:\n  - {source: t, target: out, stages: true}",
+      /stages needs key.* in place of source/,
+    ],
     [copyWith("healthy: {tcp: ':80'}"), /healthy: needs report: true or stages: true/],
     [copyWith("stages: true, healthy: {http: /health}"), /no port .* as in :8080\/health/],
     [copyWith("stages: true, healthy: {tcp: true}"), /no port .* as in :8080$/],

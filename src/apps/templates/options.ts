@@ -105,7 +105,12 @@ export function loadTemplate(given: TemplateOptions): LoadedTemplate {
 }
 
 function checkStages({ key, report }: TemplateOptions): void {
-  if (key === undefined) throw new Error("stages needs key, since a stage holds one key's file");
+  if (key === undefined) {
+    throw new Error(
+      "stages needs key, since a stage holds one key's file: store the whole file in a key, and " +
+        "write key: KEY in place of source. To keep the template, replace stages with report",
+    );
+  }
   if (report === false) throw new Error("stages needs the reports: remove report: false");
 }
 
