@@ -15,6 +15,10 @@ interface Grant {
   readonly isPrefix: boolean;
 }
 
+export const NEEDS_USER =
+  "This cluster needs a user, and the command has none. Add --user NAME, or give a user's " +
+  "certificate with --certs. A script can set ETCDCTL_USER to NAME:PASSWORD.";
+
 export const stageGrant = (key: string, access: Grant["access"]): Grant => ({
   access,
   name: `${STAGES_PREFIX}${key}/`,

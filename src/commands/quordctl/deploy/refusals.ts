@@ -18,6 +18,9 @@ const TURN_REPORTS_ON =
   'In the file of each agent, give the key an entry under "templates" with "stages: true". Then ' +
   'start the agent, or send it SIGHUP. With only "report: true", it gets each file when the key ' +
   "changes. Its user must be allowed to write rollout-reports/.";
+const ONE_STAGE =
+  "The stage has the file of an earlier deploy, and a key has only one stage at a time. When it " +
+  "has ended, run this command again.";
 
 /** Reads only to make suggestions, and does without them if that fails. */
 export async function refusalAdvice(
@@ -53,12 +56,18 @@ export async function refusalAdvice(
         "If there was one, it was finished or undone, or a write of the key has ended it.",
         "To see what the machines have:",
         rollout,
+        ...(task.isAbort ? undoWays(ctl, key) : []),
       ];
     case "stageOpen":
     case "stageFailed": {
       const { stage } = refusal;
       const isUndoing = stage.failure !== undefined;
-      return [...stageSentences({ key, stage }), ...stageWays(ctl, key, { isUndoing })];
+      const ways = stageWays(ctl, key, { isUndoing });
+      return [
+        ...stageSentences({ key, stage }),
+        ...ways,
+        ...(path === undefined ? [] : [ONE_STAGE]),
+      ];
     }
     case "unknownRecord":
       return [
@@ -75,6 +84,16 @@ export async function refusalAdvice(
     default:
       return machinesAdvice(ctl, read, task, refusal);
   }
+}
+
+/** `--abort` is what people try first when they regret a finished deployment. */
+function undoWays(ctl: Ctl, key: string): string[] {
+  return [
+    "To undo a finished deployment in batches, deploy the earlier file. To undo it on all " +
+      "machines at once, find the revision of the earlier file, and roll back to it:",
+    commandLine(ctl, "history", [key]),
+    commandLine(ctl, "rollback", [key], "--to REVISION"),
+  ];
 }
 
 async function machinesAdvice(
@@ -107,6 +126,7 @@ async function machinesAdvice(
       return [
         `--machines names machines that do not report on ${quoteText(key)}: ${names}`,
         ...machineHints(machines, await reportingMachines(read, key).catch(() => [])),
+        "If a name is right, check that its agent runs, and look at that agent's log.",
       ];
   }
 }

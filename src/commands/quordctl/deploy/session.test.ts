@@ -187,7 +187,9 @@ test("a dry run writes nothing, and shortens the batches of a large fleet", asyn
 test("a trial stays open, refuses another file, and is finished by --continue", async (t) => {
   const { deploy, said, value } = await start(t);
   assertHas(await deploy(NEW, "--machines=web2"), "0 changed", "staged on web2", CONTINUE, ABORT);
-  assertHas(await deploy(BAD), "1 Error: a stage of", "open for", "is for: web2", CONTINUE, ABORT);
+  const refused = await deploy(BAD);
+  assertHas(refused, "1 Error: a stage of", "open for", "is for: web2", CONTINUE, ABORT);
+  assertHas(refused, "the file of an earlier deploy", "run this command again");
   assert.equal(await value(), OLD);
   const shown = await said(`deploy ${KEY} --continue --yes`);
   assertHas(shown, "0 changed", "+ workers: 2", "Staged already: web2", "so for 1s", "Deployed");
@@ -334,6 +336,22 @@ test("a failure of a machine without stages says that the key has changed", asyn
   assert.equal(await value(), OLD);
 });
 
+test("--abort after a finished deployment says how to undo that", async (t) => {
+  const { deploy, said, client, value } = await start(t, "web1");
+  const { revision } = await client.put(KEY, OLD);
+  await deploy(NEW);
+  const shown = await said(`deploy ${KEY} --abort --yes`);
+  assertHas(shown, "1 Error: no stage of", `quordctl history ${KEY}`);
+  await said(`${/quordctl (rollback .*) REVISION/.exec(shown)![1]} ${revision} --yes`);
+  assert.equal(await value(), OLD);
+  assert.doesNotMatch(await said(`deploy ${KEY} --continue --yes`), /rollback/);
+});
+
+test("a command without a user is told how to name one", async (t) => {
+  const { deploy } = await start(t, "web1", { users: { root: "pw" } });
+  assertHas(await deploy(NEW), "1 Error: etcdserver: user name is empty", "Add --user NAME");
+});
+
 test("a mistyped key or machine gets a similar name", async (t) => {
   const { deploy, client } = await start(t);
   const meant = `Did you mean "${KEY}"? Machines report on that key: quordctl deploy ${KEY} FILE`;
@@ -341,6 +359,7 @@ test("a mistyped key or machine gets a similar name", async (t) => {
   await client.put("test/app.yaml", OLD);
   assertHas(await deploy(NEW, "", "test/app.yaml"), "no machine reports", meant, "report: true");
   assertHas(await deploy(NEW, "--machines=wbe2"), "1 Error", "Similar names that report: web2");
+  assertHas(await deploy(NEW, "--machines=web4"), "1 Error", "check that its agent runs");
   assertHas(await deploy(NEW, "--skip=db --dry-run"), "0 Warning: --skip", "These report: web1");
 });
 

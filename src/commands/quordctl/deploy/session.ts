@@ -29,7 +29,7 @@ import { reasonOf } from "../rollback/failures.ts";
 import { Display } from "./display.ts";
 import { deletedAdvice, endedAdvice, endingOf, type Phase, stateLines } from "./endings.ts";
 import { counted, fail, oneLine, say, stageWays } from "./messages.ts";
-import { isDenied, permissionAdvice } from "./permissions.ts";
+import { isDenied, NEEDS_USER, permissionAdvice } from "./permissions.ts";
 import { failedTrialAdvice, planJson, planView, questionOf, untriedWarning } from "./plan-view.ts";
 import { refusalAdvice, skipWarning } from "./refusals.ts";
 import { rolloutView } from "./rollout-view.ts";
@@ -191,6 +191,9 @@ class Session {
       fail(ctl, [...advice, ...(isPlanning ? [] : state)]);
     }
     if (!isPlanning) say(ctl, "Note", state);
+    if (error instanceof StatusError && error.is("userEmpty")) {
+      fail(ctl, [describeError(error), NEEDS_USER]);
+    }
     throw error instanceof StatusError ? new Exit(EXIT.error, describeError(error)) : error;
   }
 
