@@ -52,6 +52,14 @@ test("a file that cannot be read is refused, and swapped arguments are put in or
   assert.match(await said("k - --yes --max-request-bytes=3", "1234"), /^3 .*limit of 3 B/);
 });
 
+test("a file without a key is not taken for the key", async () => {
+  for (const path of [saved("only.yaml", "a: 1\n"), "-"]) {
+    const shown = await said(`${path} --yes`);
+    assert.match(shown, /^128 Error: deploy needs a key and a file\n +The key comes first/);
+    assert.ok(shown.endsWith(`quordctl deploy KEY ${path}\n`), shown);
+  }
+});
+
 test("a file is parsed by the ending of the key, or else by its own", async () => {
   assert.match(await said("a.yaml - --yes", "a: [1\n"), /^3 .*is not valid YAML: line \d/);
   assert.match(await said(`a.json ${saved("a.yaml", "{a: 1}")} --yes`), /^3 .*not valid JSON/);

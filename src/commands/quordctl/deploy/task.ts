@@ -1,4 +1,5 @@
 /** Turns the command line of `deploy` into a task, before any file or cluster is read. */
+import { existsSync } from "node:fs";
 import { formatDuration, quoteText } from "../../../common/base/index.ts";
 import {
   boolFlag,
@@ -99,8 +100,13 @@ function operandsOf(ctl: Ctl, args: readonly string[], flags: Flags): [string, s
     const commas = "Names in --machines and --skip are separated by commas, without spaces.";
     refuse(`deploy needs one key and one file, but got ${args.length} arguments`, line, commas);
   }
+  const what = "deploy needs a key and a file";
+  if (key !== undefined && (key === "-" || existsSync(key))) {
+    const first = 'The key comes first. It is the "key" under "templates" in the agents\' files:';
+    refuse(what, first, commandLine(ctl, "deploy", ["KEY", key]));
+  }
   return refuse(
-    "deploy needs a key and a file",
+    what,
     line,
     'Write the name of the file without "<". For a pipe, write - as the file.',
   );
