@@ -108,7 +108,9 @@ async function machinesAdvice(
     case "silent":
       return [
         `no sign of life from ${names}`,
-        "Such a machine may be paused, cut off or gone.",
+        "Such a machine may be paused, cut off or gone. Or its agent cannot log in: with " +
+          'authentication on, it needs "user" and "password-file" under "cluster" in its file, ' +
+          "or a client certificate. Look at the agent's log.",
         "Bring it back, or leave it out. It then gets the file when the key changes:",
         skipLine(ctl, task, machines),
       ];

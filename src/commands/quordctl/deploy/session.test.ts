@@ -368,7 +368,7 @@ test("a machine that is silent, or may not read the stage, must be skipped", asy
   await machines[1]!.stop();
   await join("web3", { takesStages: false });
   assertHas(await deploy(NEW), "no sign of life from web2", `${KEY} FILE --hold 1s --skip web2`);
-  assertHas(await deploy(NEW, "--machines=web2"), "--machines OTHER --skip web2");
+  assertHas(await deploy(NEW, "--machines=web2"), "--machines OTHER --skip web2", "cannot log in");
   assertHas(
     await deploy(NEW, "--skip=web2"),
     `quordctl role grant-permission ROLE read rollout-stages/${KEY}/ --prefix`,
