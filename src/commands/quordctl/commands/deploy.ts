@@ -16,6 +16,10 @@ when the key changes. Until then the file waits in a stage, which stays open
 after Ctrl-C or --machines. --continue finishes it and --abort undoes it, from
 any machine. Any put of the key ends it at once.
 
+A machine whose agent has stopped does not report, so the plan does not list it.
+It gets the key's file when its agent starts. To check first that N machines
+report, run "quordctl rollout KEY --min N".
+
 The exit status is 0 only if all machines are current with the new key, the
 machines of --machines have the file, all machines are back after --abort, or a
 dry run passes. With --write-out=json, each line of the output is one event.`,
