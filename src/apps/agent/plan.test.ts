@@ -245,8 +245,9 @@ test("a mistake in stages or healthy is refused with the way out", async () => {
     [copyWith("stages: true, report: false"), /remove report: false/],
     [
       "templates:\n  - {source: t, target: out, stages: true}",
-      /stages needs key.* in place of source/,
+      /stages needs key.* in place of source.* with report, and add the prefix/,
     ],
+    ["templates:\n  - {source: t, target: out, report: true}", /to report on: add the prefix/],
     [copyWith("healthy: {tcp: ':80'}"), /healthy: needs report: true or stages: true/],
     [copyWith("stages: true, healthy: {http: /health}"), /no port .* as in :8080\/health/],
     [copyWith("stages: true, healthy: {tcp: true}"), /no port .* as in :8080$/],

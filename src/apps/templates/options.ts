@@ -104,11 +104,15 @@ export function loadTemplate(given: TemplateOptions): LoadedTemplate {
   return { options: { ...options, services: followed, mode }, template, owner: ownerOf(owner) };
 }
 
-function checkStages({ key, report }: TemplateOptions): void {
+const ADD_PREFIX = "add the prefix of the keys that the template reads, as in prefix: shop/";
+
+function checkStages({ key, prefix, report }: TemplateOptions): void {
   if (key === undefined) {
+    const needs = prefix === undefined ? `, and ${ADD_PREFIX}` : "";
     throw new Error(
       "stages needs key, since a stage holds one key's file: store the whole file in a key, and " +
-        "write key: KEY in place of source. To keep the template, replace stages with report",
+        "write key: KEY in place of source. To keep the template, replace stages with report" +
+        needs,
     );
   }
   if (report === false) throw new Error("stages needs the reports: remove report: false");
@@ -116,7 +120,8 @@ function checkStages({ key, report }: TemplateOptions): void {
 
 function checkReport(options: TemplateOptions): void {
   const selections = prefixesOf(options);
-  if (selections.length === 0) throw new Error("report needs a key or a prefix to report on");
+  if (selections.length === 0)
+    throw new Error(`report needs a key or a prefix to report on: ${ADD_PREFIX}`);
   const problem = selections.map(selectionProblem).find(Boolean);
   if (problem !== undefined) throw new Error(problem);
 }
