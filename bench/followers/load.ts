@@ -9,6 +9,7 @@ import { Reporter, stateOf } from "../../src/client/rollouts/index.ts";
 import { until } from "../../test/lib/until.ts";
 import { inWaves } from "../../test/lib/waves.ts";
 import { sharedNowMs } from "./clock.ts";
+import { StageFollower } from "./stage-follower.ts";
 
 export interface Start {
   readonly count: number;
@@ -17,6 +18,8 @@ export interface Start {
   readonly tls: ClientTls;
   readonly key: string;
   readonly reports: boolean;
+  /** Needs `reports`. */
+  readonly takesStages?: boolean;
 }
 
 export type Order =
@@ -27,6 +30,8 @@ export type Order =
 /** The agent's limits, and the default TTL of its leases. */
 const CLIENT_OPTIONS = { ...LONG_LIVED_CLIENT, timeoutMs: 5_000, silenceMs: 5_000 };
 const TTL_SECONDS = 10;
+/** A large file for all machines keeps this process busy for longer than the default TTL. */
+const STAGES_TTL_SECONDS = 120;
 /** The first connections are not measured, so they open in waves that cannot time out. */
 const WAVE = 50;
 const HUNG_MS = 120_000;
@@ -41,7 +46,7 @@ const { signal: forever } = new AbortController();
 const machines: Progress[] = [];
 let urls: readonly string[] = [];
 
-function startMachine(number: number, { tls, key, reports }: Start): Progress {
+function startMachine(number: number, { tls, key, reports, takesStages }: Start): Progress {
   const file: Selection = { prefix: key, isExact: true };
   const progress: Progress = { revision: 0, at: 0 };
   const client = new Client({
@@ -51,17 +56,21 @@ function startMachine(number: number, { tls, key, reports }: Start): Progress {
     endpoints: urls.slice(0, 1),
     dial: (_, options) => dial(urls[number % urls.length]!, options),
   });
-  const reporter = reports
-    ? new Reporter(client, { machine: `web${number}`, ttlSeconds: TTL_SECONDS, onError })
-    : undefined;
-  const copy: PrefixCopy = new PrefixCopy(client, [file], forever, () => {
+  const machine = `web${number}`;
+  const ttlSeconds = takesStages ? STAGES_TTL_SECONDS : TTL_SECONDS;
+  const reporter = reports ? new Reporter(client, { machine, ttlSeconds, onError }) : undefined;
+  const stage = takesStages ? new StageFollower(client, key, machine) : undefined;
+  const selections = stage ? [file, stage.record] : [file];
+  const copy: PrefixCopy = new PrefixCopy(client, selections, forever, () => {
     const failure = copy.failureOf(file);
     if (failure !== undefined) onError(failure);
-    if (copy.isStale(file)) return;
+    if (selections.some((one) => copy.isStale(one))) return;
     const state = stateOf(file, copy.under(file));
     if (state.revision > progress.revision)
       [progress.revision, progress.at] = [state.revision, sharedNowMs()];
-    reporter?.set({ name: `/etc/${key}`, keys: [state] }, copy.sameHistory);
+    const report = { name: `/etc/${key}`, keys: [state] };
+    if (stage) stage.follow(copy, report, reporter!).catch(onError);
+    else reporter?.set(report, copy.sameHistory);
   });
   return progress;
 }

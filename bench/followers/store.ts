@@ -1,5 +1,6 @@
 /** Three voters with mutual TLS that hold one settings file, and the servers in front of them. */
 import { randomBytes } from "node:crypto";
+import { join } from "node:path";
 import {
   Client,
   type ClientTls,
@@ -63,6 +64,14 @@ export class Store {
   /** The flags with which quordctl reaches the voters. */
   get ctlFlags(): string[] {
     return [`--endpoints=${this.voters.map(({ url }) => url)}`, ...this.#pki.clientFlags("client")];
+  }
+
+  /** The section `cluster.tls` of an agent's file. */
+  get agentTls(): object {
+    const [cacert, cert, key] = ["ca.crt", "client.crt", "client.key"].map((file) =>
+      join(this.#pki.folder, file),
+    );
+    return { cacert, cert, key };
   }
 
   /** The voters that do not lead. The loss of one causes no election, whose time is random. */

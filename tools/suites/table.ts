@@ -157,6 +157,7 @@ export const BENCHMARKS: Groups = {
     ["cold-start", "cold-start.ts", 3, "root, etcd", "a used store starts after a reboot"],
     ["long-reads", "long-reads.ts", 3, "etcd", "watchers catch up, a streamed list, a restart"],
     ["followers", "followers/main.ts", 7, "etcd, openssl", "1,000 machines follow a file"],
+    ["deploy", "deploy/main.ts", 3, "etcd, openssl", "a file of 1 MB goes to 1,000 machines"],
     ["storage", "storage.ts", 5, "etcd", "a file that shrinks, big values, restarts"],
     ["dns", "dns/main.ts", 4, "etcd, root, dnsperf, micromamba", "beside Consul and CoreDNS"],
     ["client", "client.ts", 3, "etcd", "CPU time of quord/client beside etcd3"],
