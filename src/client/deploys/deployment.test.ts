@@ -5,7 +5,7 @@ import { until } from "../../../test/lib/until.ts";
 import { textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { kv } from "../core/index.ts";
-import { filesOfStage, openStages } from "../rollouts/index.ts";
+import { filesOfStage, openStages, Renewals } from "../rollouts/index.ts";
 import type { Outcome } from "./index.ts";
 import { isComplete, KEY, startStory } from "./stories.testkit.ts";
 import { GONE } from "./verdicts.ts";
@@ -64,6 +64,16 @@ test("the dry run finds that the last write is too large with the machines' name
   const deployment = command();
   const plan = await deployment.plan({ file: new Uint8Array(1.5 * 2 ** 20 - 1000) });
   assert.equal((await deployment.refusalOf(plan))?.message, "etcdserver: request is too large");
+});
+
+test("no machine counts as silent while the renewals of a large fleet keep showing", async (t) => {
+  const { command } = await startStory(t, 20);
+  // A slow round over many leases misses renewals. Here each round can see only one.
+  const { sample } = Renewals.prototype;
+  t.mock.method(Renewals.prototype, "sample", function (this: Renewals, ids, limits) {
+    return sample.call(this, ids.slice(0, 1), limits);
+  } satisfies typeof sample);
+  assert.equal((await command().plan({ file })).reporting, 20);
 });
 
 test("a silent machine stops the plan, unless it is skipped", async (t) => {

@@ -9,7 +9,10 @@ import { type Plan, planOf, Refused, type Request, subjectOf } from "./plan.ts";
 import { hasEndedStage, openStageOf, StageEnded, StageKeys } from "./stage-keys.ts";
 import { presenceOf, verdictOf } from "./verdicts.ts";
 
-/** A machine whose renewals have not shown within this time counts as silent. */
+/**
+ * The machines without a renewal count as silent if their number has not fallen for this time. A
+ * slow round over many leases misses renewals, so a large fleet may need longer as a whole.
+ */
 const LIFE_MS_MAX = 15_000;
 /** How often an abort tries to take a stage away from a command that keeps changing it. */
 const TAKEOVERS_MAX = 5;
@@ -219,10 +222,11 @@ export class Deployment {
     read: (asked: readonly string[]) => Promise<Reading>,
   ): Promise<{ readonly reading: Reading; readonly absent: readonly Problem[] }> {
     this.#fleet.forgetLife();
-    for (let waitedMs = 0; ; ) {
+    for (let [waitedMs, fewest] = [0, Infinity]; ; ) {
       const reading = await read(asked);
       const { absent, unknown } = presenceOf(reading, asked);
-      waitedMs += reading.stepMs;
+      waitedMs = unknown.length < fewest ? 0 : waitedMs + reading.stepMs;
+      fewest = Math.min(fewest, unknown.length);
       if (unknown.length === 0 || waitedMs > LIFE_MS_MAX) {
         return { reading, absent: [...absent, ...unknown] };
       }
