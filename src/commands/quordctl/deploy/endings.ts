@@ -68,22 +68,31 @@ function undoneEnding(ctl: Ctl, key: string, outcome: Of<"undone">, plan?: Plan)
       : [
           "The key has not changed. These machines did NOT come back to its file:",
           ...problemLines(notBack),
-          ...failedBeforeLines(failures, plan?.failed ?? []),
+          ...failedAlikeLines(outcome, plan),
           "Look at the logs of their agents. To see whether they recover:",
           commandLine(ctl, "rollout", [key]),
         ];
   return { json, isSuccess: false, advice: [what, ...others, ...lines] };
 }
 
-/** A machine that fails alike with both files more likely has a wrong check than a wrong file. */
-function failedBeforeLines(failures: readonly Problem[], before: readonly Problem[]): string[] {
-  const reasons = new Map(before.map(({ machine, reason }) => [machine, reason]));
-  const same = failures.filter(({ machine, reason }) => reasons.get(machine) === reason);
-  if (same.length === 0) return [];
-  const names = namesOf(same.map(({ machine }) => machine));
+/** A machine that fails alike with both files may have a wrong check, and not a wrong file. */
+function failedAlikeLines({ failures, notBack }: Of<"undone">, plan?: Plan): string[] {
+  const alikeIn = (others: readonly Problem[]): string => {
+    const reasons = new Map(others.map(({ machine, reason }) => [machine, reason]));
+    const same = failures.filter(({ machine, reason }) => reasons.get(machine) === reason);
+    return namesOf(same.map(({ machine }) => machine));
+  };
+  const [before, after] = [alikeIn(plan?.failed ?? []), alikeIn(notBack)];
+  if (before === "" && after === "") return [];
+  // A check that was still waiting for its first pass is not among the failures of the plan.
+  const finding =
+    before !== ""
+      ? `The key's file had failed in the same way on ${before}, so the new file may not be ` +
+        "the cause."
+      : `The key's file now fails in the same way on ${after}: either the program has not ` +
+        "recovered, or the agent's file is wrong.";
   return [
-    `The key's file had failed in the same way on ${names}, so the new file may not be the ` +
-      "cause. Check that the program runs, and that the failing command or address in the " +
+    `${finding} Check that the program runs, and that the failing command or address in the ` +
       "agent's file is right. After a change, send the agent SIGHUP.",
   ];
 }

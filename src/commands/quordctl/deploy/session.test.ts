@@ -138,6 +138,13 @@ test("a machine that had failed alike before casts doubt on the agent's file", a
   assert.doesNotMatch(await deploy(BAD), /same\s+way/);
 });
 
+test("a machine that fails alike after going back casts doubt on the agent's file", async (t) => {
+  const { deploy, join } = await start(t, "");
+  const tried = new Set<string>();
+  await join("web1", { failureOf: (file) => (tried.add(file).has(NEW) ? "refused" : undefined) });
+  assertHas(await deploy(NEW), "now fails in the same way on web1", "address in the agent's file");
+});
+
 test("names with spaces between them are shown with commas", async (t) => {
   const { deploy } = await start(t);
   assertHas(await deploy(NEW, "--machines=web1\tweb2"), "by commas, without spaces: web1,web2");
