@@ -13,10 +13,10 @@ import { CORES, table } from "../lib/report.ts";
 import { type Batch, measure, type Measured } from "./measure.ts";
 
 /**
- * An agent reads the staged file, gets the key's event, and then reads the key at one revision with
- * the stage. The rest is for the records of the stage, and the answers to its renewals.
+ * An agent reads the staged file, and gets the key's event. The rest is for the records of the
+ * stage, and the answers to its renewals.
  */
-const FILES_RECEIVED_MAX = 3.5;
+const FILES_RECEIVED_MAX = 2.5;
 
 const given = readArguments(["machines", "bytes", "only"]);
 const machines = given.number("machines", { full: MACHINES, quick: 20 });

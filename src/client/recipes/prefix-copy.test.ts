@@ -5,7 +5,7 @@ import { until } from "../../../test/lib/until.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { type api, CODE } from "../../wire/proto/index.ts";
-import { type Client, StatusError } from "../core/index.ts";
+import { type Client, kv, StatusError } from "../core/index.ts";
 import { fakeClient } from "../core/testkit.ts";
 import { type FurtherKeys, PrefixCopy } from "./prefix-copy.ts";
 
@@ -111,6 +111,42 @@ test("a change reads no other selection again, but a broken stream does", async 
   (await spy.streams())[0]!.cancel();
   await until(() => sameHistory.aborted && !copy.sameHistory.aborted);
   assert.deepEqual((await unchanged()).slice(3), ["a/2", "key", "a/2"]);
+});
+
+/** A copy of two keys that are always written together. The events of the first come late. */
+async function startWithSlowKey(t: TestContext) {
+  useVirtualTime(t);
+  const { rpc } = (await startFixture(t)).fixture;
+  const [spy, all] = [spyOn(t, rpc), [exactly("key"), exactly("record")]];
+  const seen: string[] = [];
+  const copy: PrefixCopy = new PrefixCopy(rpc, all, t.signal, () =>
+    seen.push(all.map((one) => copy.under(one)[0]?.value).join()),
+  );
+  await sleep(1000);
+  const [slow] = await spy.streams();
+  const next = slow!.next.bind(slow);
+  slow!.next = () => next().finally(() => sleep(1000));
+  const putBoth = (value: string): Promise<unknown> => {
+    const success = all.map(({ prefix }) => ({
+      requestPut: { key: Buffer.from(prefix), value: Buffer.from(value) },
+    }));
+    return rpc.call(kv.txn, { success });
+  };
+  return { spy, seen, putBoth };
+}
+
+test("a key's value comes from its event, also if another key's event comes first", async (t) => {
+  const { spy, seen, putBoth } = await startWithSlowKey(t);
+  for (const value of ["1", "2", "3"]) await putBoth(value).then(() => sleep(3000));
+  assert.deepEqual(seen.slice(-3), ["1,1", "2,2", "3,3"]);
+  assert.deepEqual(await spy.values(), []);
+});
+
+test("a copy advances while its keys change faster than their events come", async (t) => {
+  const { seen, putBoth } = await startWithSlowKey(t);
+  for (let value = 1; value <= 50; value++) await putBoth(`${value}`).then(() => sleep(200));
+  assert.ok(seen.length > 10, seen.join(" "));
+  for (const state of seen) assert.match(state, /^(\d*),\1$/);
 });
 
 test("a further key is read once, with the keys that name it, and only then", async (t) => {

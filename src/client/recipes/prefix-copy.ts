@@ -50,13 +50,19 @@ interface Listing {
   readonly earlier: ReadonlyMap<Selection, Pairs>;
   readonly pairs: Map<Selection, Pairs>;
   readonly refusals: Map<Selection, Error>;
+  /** Whether the pass may end with `EventUnderWay`. */
+  readonly mayWait: boolean;
 }
+
+/** A key has changed, and its watch will bring the value. That event then starts the next pass. */
+class EventUnderWay extends Error {}
 
 /**
  * A watched copy of some prefixes and single keys. It always shows the state of one revision. Each
  * prefix has its own watch, and two watches get the parts of one transaction at different times. So
  * with several prefixes, events are not applied: a change makes the copy ask about all of them at
- * one revision, and read again those that have changed. After a broken stream, it reads them all.
+ * one revision, and read again those that have changed. The value of a single key comes from its
+ * event if possible, as it may be a large file. After a broken stream, the copy reads everything.
  * A prefix that the user may not read fails by itself, and the others are still followed.
  */
 export class PrefixCopy {
@@ -71,6 +77,10 @@ export class PrefixCopy {
   readonly #stale: Set<Selection>;
   #failures = new Map<Selection, Error>();
   #pairs = new Map<Selection, Pairs>();
+  /** For each single key, the pair in the last event of its present stream. */
+  readonly #lastEvents = new WeakMap<Selection, CopiedPair>();
+  /** The pass after one that has waited does not wait, so steady changes cannot starve the copy. */
+  #hasWaited = false;
   #listedRevision = 0;
   /** How many reads have begun, and which of them has given the pairs. */
   #listsBegun = 0;
@@ -156,8 +166,13 @@ export class PrefixCopy {
           isListed() ? this.#listedRevision : this.#list({ own }),
         );
       },
-      apply: (events) => this.#queue.run(() => this.#apply(own, events)),
+      apply: (events) => {
+        if (!this.#appliesEvents && own.isExact)
+          this.#lastEvents.set(own, copyOf(events.at(-1)!.kv));
+        return this.#queue.run(() => this.#apply(own, events));
+      },
       onStale: () => {
+        this.#lastEvents.delete(own);
         if (dropped.aborted) return;
         this.#stale.add(own);
         // The pairs do not rely on the stream of a selection that is refused.
@@ -169,6 +184,10 @@ export class PrefixCopy {
         this.#onChange();
       },
     });
+  }
+
+  get #appliesEvents(): boolean {
+    return this.#fixed.length === 1 && this.#furtherKeys === undefined;
   }
 
   #limits(): CallContext {
@@ -183,8 +202,15 @@ export class PrefixCopy {
     const number = ++this.#listsBegun;
     const { sameHistory } = this;
     const earlier = new Map(sameHistory.aborted ? [] : this.#pairs);
-    if (why.changed) earlier.delete(why.changed);
-    const listing: Listing = { revision: 0, earlier, pairs: new Map(), refusals: new Map() };
+    if (why.changed && !why.changed.isExact) earlier.delete(why.changed);
+    const mayWait = why.changed !== undefined && !this.#hasWaited;
+    const listing: Listing = {
+      revision: 0,
+      earlier,
+      pairs: new Map(),
+      refusals: new Map(),
+      mayWait,
+    };
     for (const one of this.#fixed) await this.#add(listing, one, why.own);
     const further = this.#furtherOf(listing);
     for (const one of further) await this.#add(listing, one, why.own);
@@ -192,7 +218,7 @@ export class PrefixCopy {
     if (earlier.size > 0 && sameHistory.aborted) return this.#list(why);
     const { revision, pairs, refusals } = listing;
     [this.#pairs, this.#listedRevision, this.#failures] = [pairs, revision, refusals];
-    this.#listedBy = number;
+    [this.#listedBy, this.#hasWaited] = [number, false];
     this.#stale.clear();
     this.#followOnly([...this.#fixed, ...further]);
     if (pairs.size === 0) this.#streams.abort();
@@ -229,7 +255,14 @@ export class PrefixCopy {
       return page;
     };
     const [range, earlier] = [rangeOfSelection(one), listing.earlier.get(one)];
-    if (earlier !== undefined && earlier.size > 0) {
+    if (earlier !== undefined && one.isExact) {
+      const [stored] = (await read({ ...range, keysOnly: true })).kvs;
+      if (stored === undefined) return new Map();
+      const candidates = [...earlier.values(), this.#lastEvents.get(one)];
+      const known = candidates.find((it) => it?.modRevision === stored.modRevision);
+      if (known !== undefined) return new Map([[known.key, known]]);
+      if (listing.mayWait) throw new EventUnderWay();
+    } else if (earlier !== undefined && earlier.size > 0) {
       // If no key is newer and they are as many, none was written or deleted. The filter does not
       // affect `count`.
       const newer = { minModRevision: this.#listedRevision + 1, keysOnly: true, limit: 1 };
@@ -243,7 +276,7 @@ export class PrefixCopy {
   }
 
   async #apply(own: Selection, events: readonly api.Event[]): Promise<void> {
-    if (this.#fixed.length === 1 && this.#furtherKeys === undefined) {
+    if (this.#appliesEvents) {
       const pairs = this.#pairs.get(own)!;
       for (const { type, kv: stored } of events) {
         const pair = copyOf(stored);
@@ -252,8 +285,13 @@ export class PrefixCopy {
       }
       this.#onChange();
     } else if (events.at(-1)!.kv.modRevision > this.#listedRevision) {
-      await this.#list({ changed: own });
-      await sleep(READ_PAUSE_MS, this.#signal);
+      try {
+        await this.#list({ changed: own });
+        await sleep(READ_PAUSE_MS, this.#signal);
+      } catch (error) {
+        if (!(error instanceof EventUnderWay)) throw error;
+        this.#hasWaited = true;
+      }
     }
   }
 }
