@@ -14,6 +14,8 @@ import { presenceOf, verdictOf } from "./verdicts.ts";
  * slow round over many leases misses renewals, so a large fleet may need longer as a whole.
  */
 const LIFE_MS_MAX = 15_000;
+/** A hold can last hours, and each reading has the reports of all machines. */
+const HOLD_PAUSE_MS = 500;
 /** How often an abort tries to take a stage away from a command that keeps changing it. */
 const TAKEOVERS_MAX = 5;
 /** A reason comes from a machine, and must not make the record too large to be written. */
@@ -187,7 +189,9 @@ export class Deployment {
     const { holdMs } = this.#stage.pace;
     let hold = NEW_HOLD;
     const read = async (asked?: readonly string[]): Promise<Reading> => {
-      const [before, reading] = [hold, await this.#read(asked)];
+      const leftMs = holdMs - (hold.heldMs ?? holdMs);
+      const pauseMs = held.length > 0 && leftMs > 0 ? Math.min(leftMs, HOLD_PAUSE_MS) : undefined;
+      const [before, reading] = [hold, await this.#read(asked, pauseMs)];
       hold = advance(before, reading, this.#stage, held);
       if (hold.failures.length > 0) throw new BatchFailed(hold.failures);
       this.#noteWaiting(hold.pending);
@@ -282,8 +286,8 @@ export class Deployment {
   }
 
   /** The reports are read first, so that they are those of a stage that was still open. */
-  async #read(asked?: readonly string[]): Promise<Reading> {
-    const reading = await this.#fleet.next(asked);
+  async #read(asked?: readonly string[], pauseMs?: number): Promise<Reading> {
+    const reading = await this.#fleet.next(asked, pauseMs);
     await this.#keys.verify();
     return reading;
   }

@@ -47,9 +47,9 @@ export class Fleet {
   }
 
   /** Waits a moment, looks for renewals by the machines `asked`, and then reads all reports. */
-  async next(asked: Iterable<string> = []): Promise<Reading> {
+  async next(asked: Iterable<string> = [], pauseMs: number = PAUSE_MS): Promise<Reading> {
     const { read, limits, signal } = this.#calls;
-    if (this.#last !== undefined) await sleep(PAUSE_MS, signal);
+    if (this.#last !== undefined) await sleep(pauseMs, signal);
     const known = [...asked].flatMap((machine) => this.#last?.machines.get(machine) ?? []);
     const leases = [...new Set(known.map(({ lease }) => lease))];
     const [rows, renewals] = await this.#calls.persist(async () => {
