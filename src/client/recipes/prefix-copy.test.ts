@@ -132,7 +132,7 @@ async function startWithSlowKey(t: TestContext) {
     }));
     return rpc.call(kv.txn, { success });
   };
-  return { spy, seen, putBoth };
+  return { rpc, spy, seen, putBoth, slow: slow! };
 }
 
 test("a key's value comes from its event, also if another key's event comes first", async (t) => {
@@ -147,6 +147,23 @@ test("a copy advances while its keys change faster than their events come", asyn
   for (let value = 1; value <= 50; value++) await putBoth(`${value}`).then(() => sleep(200));
   assert.ok(seen.length > 10, seen.join(" "));
   for (const state of seen) assert.match(state, /^(\d*),\1$/);
+});
+
+test("a change does not wait for the event of a key that can no longer be followed", async (t) => {
+  const { rpc, seen, putBoth, slow } = await startWithSlowKey(t);
+  const broken = Promise.withResolvers<never>();
+  slow.next = () => broken.promise;
+  for (const value of ["1", "2"]) await putBoth(value).then(() => sleep(3000));
+  assert.equal(seen.at(-1), "1,1");
+  const call = rpc.call.bind(rpc);
+  t.mock.method(rpc, "call", (...args: Parameters<typeof call>) =>
+    Buffer.from((args[1] as api.RangeRequest).key).toString() === "key"
+      ? Promise.reject(new StatusError(CODE.permissionDenied, "permission denied"))
+      : call(...args),
+  );
+  broken.reject(new StatusError(CODE.unavailable, "the stream has broken"));
+  await sleep(3000);
+  assert.equal(seen.at(-1), ",2");
 });
 
 test("a further key is read once, with the keys that name it, and only then", async (t) => {

@@ -79,8 +79,11 @@ export class PrefixCopy {
   #pairs = new Map<Selection, Pairs>();
   /** For each single key, the pair in the last event of its present stream. */
   readonly #lastEvents = new WeakMap<Selection, CopiedPair>();
-  /** The pass after one that has waited does not wait, so steady changes cannot starve the copy. */
-  #hasWaited = false;
+  /**
+   * The selection whose change waits for another key's event. The next pass then does not wait, so
+   * steady changes cannot starve the copy.
+   */
+  #waiting: Selection | undefined;
   #listedRevision = 0;
   /** How many reads have begun, and which of them has given the pairs. */
   #listsBegun = 0;
@@ -179,6 +182,8 @@ export class PrefixCopy {
         if (!this.#failures.has(own)) this.#streams.abort();
       },
       onError: (error) => {
+        // The awaited event may be this follower's, and would then never come.
+        if (this.#waiting !== undefined) this.#followers.get(this.#waiting)?.restart();
         if (this.#failures.get(own)?.message === error.message) return;
         this.#failures.set(own, error);
         this.#onChange();
@@ -203,7 +208,7 @@ export class PrefixCopy {
     const { sameHistory } = this;
     const earlier = new Map(sameHistory.aborted ? [] : this.#pairs);
     if (why.changed && !why.changed.isExact) earlier.delete(why.changed);
-    const mayWait = why.changed !== undefined && !this.#hasWaited;
+    const mayWait = why.changed !== undefined && this.#waiting === undefined;
     const listing: Listing = {
       revision: 0,
       earlier,
@@ -218,7 +223,7 @@ export class PrefixCopy {
     if (earlier.size > 0 && sameHistory.aborted) return this.#list(why);
     const { revision, pairs, refusals } = listing;
     [this.#pairs, this.#listedRevision, this.#failures] = [pairs, revision, refusals];
-    [this.#listedBy, this.#hasWaited] = [number, false];
+    [this.#listedBy, this.#waiting] = [number, undefined];
     this.#stale.clear();
     this.#followOnly([...this.#fixed, ...further]);
     if (pairs.size === 0) this.#streams.abort();
@@ -290,7 +295,7 @@ export class PrefixCopy {
         await sleep(READ_PAUSE_MS, this.#signal);
       } catch (error) {
         if (!(error instanceof EventUnderWay)) throw error;
-        this.#hasWaited = true;
+        this.#waiting = own;
       }
     }
   }
