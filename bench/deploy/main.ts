@@ -53,5 +53,6 @@ await runCommand("deploy", async () => {
 function problemsOf({ fileWrites, filesReceived }: Measured): string[] {
   const problems = fileWrites === 2 ? [] : [`the file was written ${fileWrites} times`];
   if (filesReceived > FILES_RECEIVED_MAX) problems.push("an agent has received too many bytes");
+  if (filesReceived < 1) problems.push("the relays have not counted the file");
   return problems;
 }
