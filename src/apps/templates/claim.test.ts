@@ -1,5 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freshDir } from "../../../test/lib/processes.ts";
@@ -36,6 +44,12 @@ test("the marker of an earlier agent is no second agent, and neither is a lost o
   }
   await claimIn(dir).renew();
   assert.deepEqual(await look(2, claim), [false]);
+});
+
+test("the marker has a time that no file system rounds", async () => {
+  const dir = freshDir();
+  await claimIn(dir).renew();
+  assert.equal(statSync(join(dir, MARKER)).mtimeMs % 2000, 0);
 });
 
 test("a file without stages and healthy gets no marker", async () => {

@@ -20,7 +20,7 @@ import type { LoadedTemplate } from "./options.ts";
 const NEW_FILE_MODE = 0o644;
 const NEW_FOLDER_MODE = 0o755;
 /** How far in the past the random time of a marker may be. */
-const STAMP_SECONDS = 3600;
+const STAMP_SECONDS = 365 * 24 * 3600;
 
 export type Mark = "reload" | "undo" | "none" | "agent";
 
@@ -142,7 +142,8 @@ export async function stampOf(path: string, name: Mark): Promise<number | undefi
 export async function remark(path: string, name: Mark): Promise<number> {
   await fs.rm(beside(path, name), { force: true });
   await using file = await fs.open(beside(path, name), "wx", NEW_FILE_MODE);
-  const seconds = Date.now() / 1000 - Math.random() * STAMP_SECONDS;
+  // Every file system keeps even seconds, so none can round the time after it was read here.
+  const seconds = 2 * Math.floor((Date.now() / 1000 - Math.random() * STAMP_SECONDS) / 2);
   await file.utimes(seconds, seconds);
   return (await file.stat()).mtimeMs;
 }
