@@ -102,6 +102,7 @@ export class Fleet {
     assert.deepEqual(left, [], `there were further restarts: ${record}`);
     const { answered, retried, failed } = this.#balancer.traffic;
     say(`  ${answered} requests were answered, ${retried} of them by a second machine`);
+    assert.ok(answered > 0 || steps.length === 0, "no request was answered");
     assert.equal(failed, 0, `${failed} requests have met more stopped programs than a batch has`);
   }
 

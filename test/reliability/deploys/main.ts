@@ -75,6 +75,7 @@ async function playSeeds(): Promise<string[]> {
   const isOne = values.seed !== undefined;
   const real = Number(values.real ?? (isOne ? 0 : 18));
   const local = isOne ? Number(real === 0) : Number(values.seeds);
+  if (!(local + real > 0)) return ["--seeds and --real take numbers, of which one is above 0"];
   if (real > 0) needPeer("etcd");
   const virtualTime = prepareProcess();
   const problems = await playAll(IN_PROCESS, local, LANES);
