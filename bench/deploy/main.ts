@@ -13,10 +13,10 @@ import { CORES, table } from "../lib/report.ts";
 import { type Batch, measure, type Measured } from "./measure.ts";
 
 /**
- * An agent reads the staged file, and gets the key's event. The rest is for the records of the
- * stage, and the answers to its renewals.
+ * An agent reads the staged file, and gets the key's event. It reads the key once more if its
+ * stream breaks, as when that event costs the cluster its leader.
  */
-const FILES_RECEIVED_MAX = 2.5;
+const FILES_RECEIVED_MAX = 3.5;
 
 const given = readArguments(["machines", "bytes", "only"]);
 const machines = given.number("machines", { full: MACHINES, quick: 20 });
