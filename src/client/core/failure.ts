@@ -1,7 +1,7 @@
 import { exceededShare, isStoreShareExceeded } from "../../wire/policy/index.ts";
 import { CODE, type ErrorName, errorNames, fail } from "../../wire/proto/index.ts";
 import { UNREACHABLE } from "./balancer.ts";
-import type { StatusError } from "./calls/connection.ts";
+import { StatusError } from "./calls/connection.ts";
 import { BadReply } from "./calls/reply.ts";
 
 type FailureKind =
@@ -31,6 +31,16 @@ export function failureKindOf(error: StatusError): FailureKind {
 export function isTransient(error: StatusError): boolean {
   const kind = failureKindOf(error);
   return kind === "outage" || kind === "busy";
+}
+
+/** Whether a call was refused for a missing permission. */
+export function isForbidden(error: unknown): boolean {
+  return error instanceof StatusError && error.is("permissionDenied");
+}
+
+/** For `catch`, where a missing permission is no error. Throws any other error again. */
+export function ifForbidden(error: unknown): undefined {
+  if (!isForbidden(error)) throw error;
 }
 
 /**

@@ -48,7 +48,15 @@ export {
 } from "./client.ts";
 export { type CallContext, canceled, within } from "./context.ts";
 export { Deadline } from "./deadline.ts";
-export { errorNameOf, failureKindOf, isTransient, wasRefused, wasRejected } from "./failure.ts";
+export {
+  errorNameOf,
+  failureKindOf,
+  ifForbidden,
+  isForbidden,
+  isTransient,
+  wasRefused,
+  wasRejected,
+} from "./failure.ts";
 export { folderPrefix } from "./folder-prefix.ts";
 export { type Credentials, isStaleToken } from "./login.ts";
 export { asStatusError, MemberConnections } from "./member-connections.ts";

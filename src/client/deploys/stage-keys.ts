@@ -1,6 +1,6 @@
 import { anyTextToBytes, equalBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
-import { rangesOf, StatusError } from "../core/index.ts";
+import { ifForbidden, rangesOf, type StatusError } from "../core/index.ts";
 import { dryRun } from "../history/index.ts";
 import { decodeStage, encodeStage, fileKeyOf, recordKeyOf, type Stage } from "../rollouts/index.ts";
 import type { Calls } from "./calls.ts";
@@ -76,9 +76,7 @@ export class StageKeys {
       async (ask) => {
         const record = encodeStage(stage);
         // The key's policies also answer a user who only reads. The next question is then denied.
-        await ask({ success: this.#puts(record, file) }).catch((error) => {
-          if (!(error instanceof StatusError && error.is("permissionDenied"))) throw error;
-        });
+        await ask({ success: this.#puts(record, file) }).catch(ifForbidden);
         await ask({ compare: this.#sameKeyAnd(record), success: this.#commits(file) });
         // etcd has no dry run, but checks the permissions for a branch that it does not take.
         const never = { key: this.#key, target: VERSION, result: LESS, version: 0 };

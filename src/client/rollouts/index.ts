@@ -14,6 +14,7 @@ export {
   type FileReport,
   type KeysState,
   machineProblem,
+  REPORTS,
   selectionProblem,
   stateOf,
 } from "./report.ts";

@@ -1,6 +1,6 @@
 import { anyTextToBytes, bytesToAnyText } from "../../common/base/index.ts";
 import { prefixRange } from "../../wire/proto/index.ts";
-import { pipelined, StatusError } from "../core/index.ts";
+import { ifForbidden, pipelined } from "../core/index.ts";
 import type { Read } from "../history/index.ts";
 import {
   decodeStage,
@@ -65,8 +65,4 @@ export async function filesOfStage(
     (await read({ key: anyTextToBytes(name), revision })).kvs[0]?.value;
   const [present, file] = [(await valueOf(key))!, await valueOf(fileKeyOf(key))];
   return { present, staged: file && sha256Of(file) === stage.sha256 ? file : undefined };
-}
-
-function ifForbidden(error: unknown): undefined {
-  if (!(error instanceof StatusError && error.is("permissionDenied"))) throw error;
 }

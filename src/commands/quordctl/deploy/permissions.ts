@@ -2,9 +2,9 @@
 import { anyTextToBytes } from "../../../common/base/index.ts";
 import { type Advice, userOf } from "../../../common/command-line/index.ts";
 import { prefixRange } from "../../../wire/proto/index.ts";
-import { auth, kv, StatusError } from "../../../client/core/index.ts";
+import { auth, isForbidden, kv } from "../../../client/core/index.ts";
 import type { Source } from "../../../client/history/index.ts";
-import { STAGES_PREFIX } from "../../../client/rollouts/index.ts";
+import { REPORTS, STAGES_PREFIX } from "../../../client/rollouts/index.ts";
 import { connectionWords } from "../connection-words.ts";
 import type { Ctl } from "../ctl.ts";
 import { argumentWords } from "./messages.ts";
@@ -24,9 +24,6 @@ export const stageGrant = (key: string, access: Grant["access"]): Grant => ({
   name: `${STAGES_PREFIX}${key}/`,
   isPrefix: true,
 });
-
-export const isDenied = (error: unknown): boolean =>
-  error instanceof StatusError && error.is("permissionDenied");
 
 /** An administrator runs the line, so it lacks the flags that name the present user. */
 export function grantLine(ctl: Ctl, role: string, { access, name, isPrefix }: Grant): string {
@@ -48,7 +45,7 @@ export async function permissionAdvice(
   const needed: Grant[] = [
     { access: "readwrite", name: key, isPrefix: false },
     stageGrant(key, "readwrite"),
-    { access: "read", name: "rollout-reports/", isPrefix: true },
+    { access: "read", name: REPORTS.prefix, isPrefix: true },
   ];
   const lacks = await Promise.all(needed.map((grant) => isLacking(source, grant)));
   const missing = needed.filter((_, at) => lacks[at]);
@@ -71,7 +68,7 @@ function isLacking(source: Pick<Source, "call">, grant: Grant): Promise<boolean>
   const range = grant.isPrefix ? prefixRange(key) : { key };
   const writes = grant.access === "read" ? [] : [{ requestDeleteRange: range }];
   const failure = [{ requestRange: range }, ...writes];
-  return source.call(kv.txn, { failure }).then(() => false, isDenied);
+  return source.call(kv.txn, { failure }).then(() => false, isForbidden);
 }
 
 /** Undefined if the user has several roles, or is known only by a certificate or a token. */

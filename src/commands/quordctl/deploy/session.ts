@@ -10,6 +10,7 @@ import {
   type Client,
   Deadline,
   describeError,
+  isForbidden,
   kv,
   StatusError,
 } from "../../../client/core/index.ts";
@@ -29,7 +30,7 @@ import { reasonOf } from "../rollback/failures.ts";
 import { Display } from "./display.ts";
 import { deletedAdvice, endedAdvice, endingOf, type Phase, stateLines } from "./endings.ts";
 import { counted, fail, oneLine, say, stageWays } from "./messages.ts";
-import { isDenied, NEEDS_USER, permissionAdvice } from "./permissions.ts";
+import { NEEDS_USER, permissionAdvice } from "./permissions.ts";
 import { failedTrialAdvice, planJson, planView, questionOf, untriedWarning } from "./plan-view.ts";
 import { refusalAdvice, skipWarning } from "./refusals.ts";
 import { rolloutView } from "./rollout-view.ts";
@@ -117,7 +118,7 @@ class Session {
     const refusal = await this.#deployment.refusalOf(plan);
     this.#signal.throwIfAborted();
     if (refusal === undefined) return;
-    if (!isDenied(refusal)) {
+    if (!isForbidden(refusal)) {
       throw new Exit(EXIT.error, `nothing was deployed: ${oneLine(reasonOf(refusal))}`);
     }
     if (!this.#task.isDryRun) throw refusal;
@@ -186,7 +187,7 @@ class Session {
       if (error.changed === "key") await this.#afterEndedStage();
       fail(ctl, endedAdvice(ctl, task.key, error, phase));
     }
-    if (isDenied(error)) {
+    if (isForbidden(error)) {
       const advice = await permissionAdvice(ctl, this.#source, task.key);
       fail(ctl, [...advice, ...(isPlanning ? [] : state)]);
     }

@@ -1,5 +1,5 @@
 import { anyTextToBytes } from "../../../../common/base/index.ts";
-import { StatusError } from "../../../../client/core/index.ts";
+import { ifForbidden } from "../../../../client/core/index.ts";
 import { sourceOf, timesOf } from "../../../../client/history/index.ts";
 import { type MachineRow, readRows } from "../../../../client/rollouts/index.ts";
 import type { ApiRequest } from "../request.ts";
@@ -65,8 +65,4 @@ async function revisionOf(request: ApiRequest, name: string): Promise<number | u
   if (name === "") return undefined;
   const asked = { key: anyTextToBytes(name), keysOnly: true };
   return (await readOf(request)(asked).catch(ifForbidden))?.kvs[0]?.modRevision;
-}
-
-function ifForbidden(error: unknown): undefined {
-  if (!(error instanceof StatusError && error.is("permissionDenied"))) throw error;
 }
