@@ -35,3 +35,6 @@ export class LineReader {
     return (await this.next()) ?? bytesAsText(Buffer.concat(this.#parts.splice(0)));
   }
 }
+
+/** Whether a typed line confirms a question that ends in `[y/N]`. */
+export const isYes = (line: string): boolean => /^\s*y(es)?\s*$/i.test(line);

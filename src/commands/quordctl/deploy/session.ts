@@ -26,6 +26,7 @@ import type { Read, Source } from "../../../client/history/index.ts";
 import type { Stage } from "../../../client/rollouts/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { aborted, interrupts } from "../interrupts.ts";
+import { isYes } from "../line-reader.ts";
 import { reasonOf } from "../rollback/failures.ts";
 import { Display } from "./display.ts";
 import { deletedAdvice, endedAdvice, endingOf, type Phase, stateLines } from "./endings.ts";
@@ -130,7 +131,7 @@ class Session {
     this.#ctl.err(`${question} [y/N] `);
     const answer = await Promise.race([this.#ctl.lines.lastOrNext(), aborted(this.#signal)]);
     this.#signal.throwIfAborted();
-    if (/^\s*y(es)?\s*$/i.test(answer ?? "")) return;
+    if (isYes(answer ?? "")) return;
     throw new Exit(EXIT.error, `nothing was ${this.#task.isAbort ? "aborted" : "deployed"}`);
   }
 

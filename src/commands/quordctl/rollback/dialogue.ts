@@ -5,6 +5,7 @@ import { type KeyChange, leaseOf, type RollbackCounts } from "../../../client/hi
 import { changeView } from "../../changes/index.ts";
 import type { RangeFlags } from "../../keys/index.ts";
 import type { Ctl } from "../ctl.ts";
+import { isYes } from "../line-reader.ts";
 import { hintAtFolder, type Search } from "../people/folder-hint.ts";
 import { failDryRun } from "./dry-run.ts";
 import { reasonOf, refuse } from "./failures.ts";
@@ -94,7 +95,7 @@ export class Dialogue {
     if (this.#flags.yes) return;
     this.#ctl.err(`Roll back to revision ${preview.to}${how} (${sums(preview)})? [y/N] `);
     const answer = await this.#ctl.lines.lastOrNext();
-    if (!/^\s*y(es)?\s*$/i.test(answer)) throw new Exit(EXIT.error, "nothing was rolled back");
+    if (!isYes(answer)) throw new Exit(EXIT.error, "nothing was rolled back");
   }
 
   async finish(preview: Preview, done: Outcome): Promise<void> {
