@@ -32,6 +32,7 @@ import {
   foundCluster,
   on,
   onEach,
+  prepared,
   put,
   runRepairs,
   set,
@@ -115,6 +116,12 @@ const STEPS: Steps = {
     }
     await followOnEach(STALE_VOTERS, DIVERGED.copyStale);
     await follow("m3", DIVERGED.findWinner);
+    const find = `${DIVERGED.findWinner.command} || true`;
+    const lines = await Promise.all(
+      ["m3" as const, ...STALE_VOTERS].map((it) => prepared(it, find)),
+    );
+    const [winner, ...others] = lines.map((line) => Number(/\d+/.exec(line)?.[0] ?? 0));
+    assert.ok(winner! > Math.max(...others), `m3 does not have the highest term: ${lines}`);
     await follow("m3", ONE.takeOver);
     await joinThird();
     assert.equal(

@@ -12,7 +12,7 @@ export async function exportFromCopy(member: Machine, flags: string = ""): Promi
   await follow(member, { ...DIVERGED.takeOver, command });
   const pid = await on(member, `${DIVERGED.start.command} ${flags} > copy.log 2>&1 & echo $!`);
   await eventually(() => follow(member, DIVERGED.export));
-  await on(member, `kill ${pid}; while kill -0 ${pid}; do sleep 0.1; done`);
+  await on(member, `kill ${pid}; timeout 60 sh -c 'while kill -0 ${pid}; do sleep 0.1; done'`);
   // A later step makes another copy under the same names.
   await on(member, "rm -r /var/lib/quord/copy copy-certs");
 }
