@@ -51,7 +51,10 @@ await runCommand("tutorials", async () => {
 
 async function typeTutorial(name: string): Promise<string[]> {
   const [folder, results] = [freshDir(), freshDir()];
-  const steps = stepsIn(readFileSync(join(PAGES, `${name}.md`), "utf8"));
+  const page = readFileSync(join(PAGES, `${name}.md`), "utf8");
+  const [steps, blocks] = [stepsIn(page), page.split("```sh").length - 1];
+  if (steps.length === 0 || steps.length !== blocks)
+    return [`${name}: ${steps.length} of its ${blocks} shell blocks would be typed`];
   const script = [
     `${PRELUDE}; PATH=${quoted(programsOf(name))}:$PATH`,
     ...steps.map((step, i) => recorded(step, join(results, `${i}`))),
