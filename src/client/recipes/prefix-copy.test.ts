@@ -80,7 +80,7 @@ const exactly = (prefix: string) => ({ prefix, isExact: true });
 /** Collects the keys that any call asks for, the values that calls return, and the streams. */
 function spyOn(t: TestContext, rpc: Client) {
   const [calls, streams] = [t.mock.method(rpc, "call").mock, t.mock.method(rpc, "stream").mock];
-  const answers = () => Promise.all(calls.calls.map(({ result }) => result));
+  const answers = () => Promise.all(calls.calls.map(({ result }) => result!.catch(() => ({}))));
   return {
     asked: () =>
       calls.calls.map((it) => Buffer.from((it.arguments[1] as api.RangeRequest).key).toString()),
@@ -113,13 +113,19 @@ test("a change reads no other selection again, but a broken stream does", async 
   assert.deepEqual((await unchanged()).slice(3), ["a/2", "key", "a/2"]);
 });
 
-/** A copy of two keys that are always written together. The events of the first come late. */
-async function startWithSlowKey(t: TestContext) {
+/**
+ * A copy of two keys that are always written together. The events of the first come late. With
+ * `refused`, the copy also asks for that key, which its user may not read.
+ */
+async function startWithSlowKey(t: TestContext, { refused }: { refused?: string } = {}) {
   useVirtualTime(t);
-  const { rpc } = (await startFixture(t)).fixture;
+  const users = { root: "pw", app: { password: "pw", readWrite: ["key", "record"] } };
+  const { fixture } = await startFixture(t, refused ? { users } : {});
+  const { rpc } = refused ? fixture.as("app") : fixture;
   const [spy, all] = [spyOn(t, rpc), [exactly("key"), exactly("record")]];
+  const wanted = refused ? [...all, exactly(refused)] : all;
   const seen: string[] = [];
-  const copy: PrefixCopy = new PrefixCopy(rpc, all, t.signal, () =>
+  const copy: PrefixCopy = new PrefixCopy(rpc, wanted, t.signal, () =>
     seen.push(all.map((one) => copy.under(one)[0]?.value).join()),
   );
   await sleep(1000);
@@ -164,6 +170,13 @@ test("a change does not wait for the event of a key that can no longer be follow
   broken.reject(new StatusError(CODE.unavailable, "the stream has broken"));
   await sleep(3000);
   assert.equal(seen.at(-1), ",2");
+});
+
+test("a key that is always refused does not end the wait for another key's event", async (t) => {
+  const { spy, seen, putBoth } = await startWithSlowKey(t, { refused: "secret" });
+  for (const value of ["1", "2", "3"]) await putBoth(value).then(() => sleep(3000));
+  assert.deepEqual(seen.slice(-3), ["1,1", "2,2", "3,3"]);
+  assert.deepEqual(await spy.values(), []);
 });
 
 test("a further key is read once, with the keys that name it, and only then", async (t) => {

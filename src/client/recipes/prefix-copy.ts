@@ -182,8 +182,10 @@ export class PrefixCopy {
         if (!this.#failures.has(own)) this.#streams.abort();
       },
       onError: (error) => {
-        // The awaited event may be this follower's, and would then never come.
-        if (this.#waiting !== undefined) this.#followers.get(this.#waiting)?.restart();
+        // The awaited event may be this follower's, and would then never come. Nobody waits for
+        // the event of a selection that is refused.
+        if (this.#waiting !== undefined && this.#pairs.has(own))
+          this.#followers.get(this.#waiting)?.restart();
         if (this.#failures.get(own)?.message === error.message) return;
         this.#failures.set(own, error);
         this.#onChange();
