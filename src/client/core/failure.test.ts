@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { shareExceeded } from "../../wire/policy/index.ts";
 import { CODE, fail, type Failure, RPC } from "../../wire/proto/index.ts";
-import { BadReply, failureKindOf, StatusError } from "./index.ts";
+import { BadReply, failureKindOf, mayPass, StatusError } from "./index.ts";
 
 /** etcd's proxy passes a member's error on like this. */
 const proxied = ({ code, message }: Failure): Failure => ({
@@ -42,4 +42,13 @@ for (const [kind, failures] of Object.entries(FAILURES)) {
 
 test("a reply that cannot be used is final, although it has the code of a reset stream", () => {
   assert.equal(failureKindOf(new BadReply(RPC.KV.Put, "has no header")), "final");
+});
+
+test("a list may begin again after an outage, a compaction or a restore, but not a refusal", () => {
+  const mayPassAfter = ({ code, message }: Failure): boolean =>
+    mayPass(new StatusError(code, message));
+  for (const name of ["timeout", "tooManyRequests", "compacted", "futureRev"] as const)
+    assert.ok(mayPassAfter(fail(name)), name);
+  assert.ok(!mayPassAfter(fail("permissionDenied")));
+  assert.ok(!mayPass(new Error("a bug")));
 });

@@ -33,6 +33,15 @@ export function isTransient(error: StatusError): boolean {
   return kind === "outage" || kind === "busy";
 }
 
+/**
+ * Whether work that begins with a read of the newest revision may succeed if it begins again. A
+ * compaction or a restore can come between the pages of a list.
+ */
+export function mayPass(error: unknown): boolean {
+  if (!(error instanceof StatusError)) return false;
+  return isTransient(error) || error.is("compacted") || error.is("futureRev");
+}
+
 /** Whether a call was refused for a missing permission. */
 export function isForbidden(error: unknown): boolean {
   return error instanceof StatusError && error.is("permissionDenied");

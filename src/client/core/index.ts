@@ -54,6 +54,7 @@ export {
   ifForbidden,
   isForbidden,
   isTransient,
+  mayPass,
   wasRefused,
   wasRejected,
 } from "./failure.ts";

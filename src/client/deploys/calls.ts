@@ -1,13 +1,5 @@
 import { sleep } from "../../common/timers/index.ts";
-import {
-  type CallContext,
-  canceled,
-  type Client,
-  Deadline,
-  isTransient,
-  kv,
-  StatusError,
-} from "../core/index.ts";
+import { type CallContext, canceled, type Client, Deadline, kv, mayPass } from "../core/index.ts";
 import type { Read } from "../history/index.ts";
 import type { SendTxn } from "../recipes/index.ts";
 
@@ -45,10 +37,4 @@ export class Calls {
       await sleep(RETRY_MS, this.signal);
     }
   }
-}
-
-/** A compaction or a restore can come between the pages of a list. */
-function mayPass(error: unknown): boolean {
-  if (!(error instanceof StatusError)) return false;
-  return isTransient(error) || error.is("compacted") || error.is("futureRev");
 }

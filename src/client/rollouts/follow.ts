@@ -1,13 +1,6 @@
 import { isAbsolute } from "node:path";
 import { sleep } from "../../common/timers/index.ts";
-import {
-  type CallContext,
-  type Client,
-  Deadline,
-  isTransient,
-  kv,
-  StatusError,
-} from "../core/index.ts";
+import { type CallContext, type Client, Deadline, kv, mayPass } from "../core/index.ts";
 import type { Read } from "../history/index.ts";
 import { Departures } from "./departures.ts";
 import { Renewals, SILENT } from "./renewals.ts";
@@ -62,9 +55,7 @@ export async function followRollout(client: Client, options: RolloutOptions): Pr
         const { rollout, isReported } = await reader.read();
         if (rollout.isComplete || (isReported ? silenceEnd : waitEnd).expired) return rollout;
       } catch (error) {
-        const mayPass =
-          error instanceof StatusError && (isTransient(error) || error.is("compacted"));
-        if (!mayPass || silenceEnd.expired || signal.aborted) throw error;
+        if (!mayPass(error) || silenceEnd.expired || signal.aborted) throw error;
       }
       await sleep(Math.max(PAUSE_MS, performance.now() - begun));
     }
