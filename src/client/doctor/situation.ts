@@ -1,4 +1,5 @@
 /** Reads `/members-file` and `/damage`, the pages on which a process says how it stands. */
+import { shortened } from "../../common/base/index.ts";
 import { type ClientTls, fetchPage } from "../core/index.ts";
 
 /** A longer page is not a member's, and is not parsed. */
@@ -96,6 +97,5 @@ function waitOf({ reason, text, advice }: Readonly<Record<string, unknown>>): Wa
 /** In a finding, backticks mark the doctor's own commands, so a server's text has none. */
 function textOf(value: unknown): string {
   if (typeof value !== "string") throw new Error("a string is missing");
-  const text = value.length > TEXT_CHARS_MAX ? `${value.slice(0, TEXT_CHARS_MAX)}…` : value;
-  return text.toWellFormed().replaceAll("`", "'");
+  return shortened(value, TEXT_CHARS_MAX).replaceAll("`", "'");
 }

@@ -78,7 +78,7 @@ export {
   type SystemError,
   systemErrorText,
 } from "./system-error.ts";
-export { trimEnd } from "./trim.ts";
+export { shortened, trimEnd } from "./trim.ts";
 export { holdsPassword, looksSecret } from "./values/secrets.ts";
 export { TRAILING_COMMA, trailingCommaProblem } from "./values/trailing-comma.ts";
 export { hexDump, indentJson, isJson } from "./values/value-layout.ts";

@@ -1,4 +1,5 @@
 /** An open stage is a note, because a trial may last for days. */
+import { shortened } from "../../../common/base/index.ts";
 import type { Examination } from "../examine.ts";
 import type { ExaminedStage } from "../stages.ts";
 import { counted, type Finding, listOf, spanOf, type Unchecked } from "./finding.ts";
@@ -69,6 +70,5 @@ function diffOf({ lines }: ExaminedStage): string {
 
 /** Backticks mark the doctor's own commands, so a stored text has none. */
 function cut(text: string): string {
-  const short = text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}…` : text;
-  return short.toWellFormed().replaceAll("`", "'");
+  return shortened(text, TEXT_CHARS_MAX).replaceAll("`", "'");
 }

@@ -3,7 +3,7 @@
  * and holds no place of `load/`. It has the rights of its session, and stops with that session.
  */
 import { randomUUID } from "node:crypto";
-import { anyTextToBytes } from "../../../../common/base/index.ts";
+import { anyTextToBytes, shortened } from "../../../../common/base/index.ts";
 import { type Client, StatusError } from "../../../../client/core/index.ts";
 import { Deployment, Refused, StageEnded } from "../../../../client/deploys/index.ts";
 import { keyJson, Problem } from "../../../../server/http-api/index.ts";
@@ -24,8 +24,7 @@ export const STAGE_GONE =
 const TOO_MANY = "too many aborts are running: wait for one, or use quordctl deploy KEY --abort";
 
 /** Shortens a text from a machine. */
-export const cut = (text: string): string =>
-  text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}…` : text;
+export const cut = (text: string): string => shortened(text, TEXT_CHARS_MAX);
 
 interface Abort {
   readonly user: Principal["name"];
