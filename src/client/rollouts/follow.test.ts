@@ -6,7 +6,8 @@ import { textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import type { TestOptions } from "../../server/embedded/index.ts";
-import { kv, lease } from "../core/index.ts";
+import { fail } from "../../wire/proto/index.ts";
+import { kv, lease, StatusError } from "../core/index.ts";
 import { keepAlive } from "../recipes/index.ts";
 import { followRollout, Reporter, stateOf } from "./index.ts";
 
@@ -137,6 +138,21 @@ test("a report that a restore brings back does not count while its machine is si
   await server.restore(snapshot, { bumpRevision: 0, newClusterId: false });
   assert.match(await listed(), /^m1 behind has not renewed its lease/);
 });
+
+for (const name of ["compacted", "futureRev"] as const) {
+  test(`a reading that fails with ${name} begins again`, async (t) => {
+    const { fixture, machine, arrives, report } = await start(t);
+    await machine("m1").catchUp();
+    await until(report);
+    const call = fixture.rpc.call.bind(fixture.rpc);
+    const failures = [new StatusError(fail(name).code, fail(name).message)];
+    t.mock.method(fixture.rpc, "call", (...args: Parameters<typeof call>) =>
+      args[0] === kv.range && failures.length > 0 ? Promise.reject(failures.pop()) : call(...args),
+    );
+    await arrives();
+    assert.deepEqual(failures, []);
+  });
+}
 
 test("a machine that has reported and then falls silent stops counting", async (t) => {
   const { server, machine, follow, report } = await start(t);
