@@ -1,17 +1,9 @@
-/** The SHA-256 that `snapshot save` appends to a database. A member's own file has none. */
+/** Reads a snapshot, and checks the SHA-256 at its end. */
 import { createHash } from "node:crypto";
 import { type FileHandle, open } from "node:fs/promises";
-import { spareMemory } from "../../common/base/index.ts";
+import { SHA256_BYTES, spareMemory } from "../../common/base/index.ts";
 import { EXIT, Exit } from "../../common/command-line/index.ts";
 import { readBlocks } from "../../common/files/index.ts";
-
-export const SHA256_BYTES = 32;
-const SECTOR_BYTES = 512;
-
-/** Only the size tells, because a database consists of whole sectors. */
-export function endsWithDigest(fileBytes: number): boolean {
-  return fileBytes % SECTOR_BYTES === SHA256_BYTES;
-}
 
 /**
  * Reads the first `bytes` of a snapshot, and passes each block to `use`, which must not keep it.

@@ -1,6 +1,6 @@
 import { open, readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { errnoText, quoteText } from "../../common/base/index.ts";
+import { endsWithDigest, errnoText, quoteText, SHA256_BYTES } from "../../common/base/index.ts";
 import {
   EXIT,
   Exit,
@@ -24,7 +24,7 @@ import {
   writeLog,
 } from "../../server/restore/index.ts";
 import { changeDatabase, type OpenDatabase, syncPath } from "./database.ts";
-import { endsWithDigest, readSnapshot, SHA256_BYTES } from "./digest.ts";
+import { readSnapshot } from "./digest.ts";
 import { applyLaterEntries, logBeside, warnOfLaterEntries } from "./later-entries.ts";
 import { type Bump, firstRevisionOf } from "./snapshot-revision.ts";
 import { Refusal, type Targets } from "./targets.ts";

@@ -1,12 +1,19 @@
 import { stat } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { bytesToText, crc32c, quoteBytes, textToBytes } from "../../common/base/index.ts";
+import {
+  bytesToText,
+  crc32c,
+  endsWithDigest,
+  quoteBytes,
+  SHA256_BYTES,
+  textToBytes,
+} from "../../common/base/index.ts";
 import { EXIT, Exit, type Progress } from "../../common/command-line/index.ts";
 import { runSlices, withPages } from "../../storage/disk/index.ts";
 import { isTombstone, KeyValueReader, readMain, StoreError } from "../../storage/mvcc/index.ts";
 import { checkStoredRevision } from "../../state/apply/index.ts";
 import { type OpenDatabase, readDatabase } from "./database.ts";
-import { endsWithDigest, readSnapshot, SHA256_BYTES } from "./digest.ts";
+import { readSnapshot } from "./digest.ts";
 import { KeyCount } from "./key-count.ts";
 import type { Utl } from "./utl.ts";
 

@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { isUint8Array } from "node:util/types";
+import { SHA256_BYTES } from "../../common/base/index.ts";
 import { PageFile, runSlices, withPages } from "../../storage/disk/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import {
@@ -15,7 +16,6 @@ import { checkOptions, checkRange, refuse } from "./arguments.ts";
 import { DIR, MemoryDisk, PAGE_GROWTH_BYTES, SEGMENT_BYTES } from "./disk.ts";
 import type { RestoreOptions } from "./types.ts";
 
-const SHA256_BYTES = 32;
 /** Revisions stay exact as numbers, also after thousands of restores. */
 const BUMP_MAX = 1e12;
 const SILENT = { log: (): void => {}, warn: (): void => {} };

@@ -1,13 +1,12 @@
 import { createHash } from "node:crypto";
 import { open, unlink } from "node:fs/promises";
-import { concatBytes, EMPTY_BYTES, equalBytes } from "../../common/base/index.ts";
+import { concatBytes, EMPTY_BYTES, equalBytes, SHA256_BYTES } from "../../common/base/index.ts";
 import { BlockWriter, fileSink } from "../../common/files/index.ts";
 import { nodeFileIo, PageFile } from "../../storage/disk/index.ts";
 
 /** A snapshot or an entry that cannot be replayed. The message says which, and why. */
 export class ReplayError extends Error {}
 
-const SHA256_BYTES = 32;
 /** A replay appends, and reads most pages once, so a larger cache would not make it faster. */
 const CACHE_BYTES = 16 * 1024 * 1024;
 /** The disk takes a file that stays in steps of this size, while the rest is still unpacked. */

@@ -1,5 +1,11 @@
 import { open, rename, rm, stat } from "node:fs/promises";
-import { errnoText, formatDuration, formatBytes, spareMemory } from "../../../common/base/index.ts";
+import {
+  endsWithDigest,
+  errnoText,
+  formatDuration,
+  formatBytes,
+  spareMemory,
+} from "../../../common/base/index.ts";
 import {
   type Command,
   EXIT,
@@ -15,8 +21,6 @@ import type { Ctl } from "../ctl.ts";
 import { badArgs, define, defineSub } from "../define.ts";
 import type { LogEntry } from "../log-line.ts";
 
-const SHA256_BYTES = 32;
-const SECTOR_BYTES = 512;
 /** The file is synced in small steps, because the log of a member may be on the same disk. */
 const SYNC_BYTES = 8 * 1024 * 1024;
 
@@ -146,7 +150,7 @@ class Download {
     this.#log({ caller: SAVE(96), msg: "fetching snapshot", fields: { endpoint } });
     const bytes = await this.#copy(stream, first, file);
     // The file consists of whole sectors, followed by a digest of 32 bytes.
-    if (bytes % SECTOR_BYTES !== SHA256_BYTES) {
+    if (!endsWithDigest(bytes)) {
       refuse(`sha256 checksum not found [bytes: ${bytes}]`);
     }
     await file.sync?.().catch((error: NodeJS.ErrnoException) => {
