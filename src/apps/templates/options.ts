@@ -154,12 +154,13 @@ function checkReport(options: TemplateOptions): void {
 }
 
 function checkDrain({ drain = [], services = [], reload }: TemplateOptions): void {
-  if (drain.length > 0 && reload === undefined) throw new Error("drain needs reload beside it");
-  const listed = drain.find((name) => services.includes(name) || services.includes(ALL_SERVICES));
-  if (listed === undefined) return;
+  if (drain.length === 0) return;
+  if (reload === undefined) throw new Error("drain needs reload beside it");
+  if (services.length === 0) return;
+  // Two programs that list each other would drain in turn without end, and no agent sees both.
   throw new Error(
-    `the file lists the instances of ${listed}, so each drain would change it and cause the ` +
-      "next: put that list into a file of its own, without drain",
+    "drain does not go with services, because each drain of a listed instance would cause " +
+      "another one here: put the list of instances into a file of its own, without drain",
   );
 }
 

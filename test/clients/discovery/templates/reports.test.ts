@@ -184,7 +184,8 @@ describe("copies and reports", { concurrency: true }, () => {
       [{ prefix: "a/", check: ["test", "{file}"] }, /check needs \{folder\}/],
       [{ key: "a", reload: ["true"], drain: ["api"] }, /drain: needs healthy/],
       [{ key: "a", ...DRAINING }, /has no instance of api/],
-      [{ "source-key": "a", services: ["api"], ...DRAINING }, /each drain would change it/],
+      [{ "source-key": "a", services: ["api"], ...DRAINING }, /drain does not go with services/],
+      [{ "source-key": "a", services: ["web"], ...DRAINING }, /drain does not go with services/],
     ] as const) {
       const agent = new AgentProcess({ templates: [{ target: "out", ...more }] });
       assert.match((await agent.run("--check")).stderr, cause);
