@@ -8,7 +8,6 @@ import { Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { type api, CODE } from "../../wire/proto/index.ts";
-import type { Cause } from "../templates/index.ts";
 import { Drains } from "./drains.ts";
 
 const LIMIT_MS = 2_000;
@@ -29,28 +28,25 @@ function setUp(t: TestContext) {
 function machineOf(t: TestContext, client: Client, address = "127.0.0.1:80", limitMs = 600_000) {
   const registrar = new Registrar(client, { ttlSeconds: 600, onError() {} });
   t.after(() => registrar.close({ withdraw: false }));
-  const log: string[] = [];
-  const sink = { write: (line: string) => void log.push(line), flush() {}, onLost() {} };
-  const drains = new Drains(client, () => registrar, new Logger({ level: "info", sinks: [sink] }));
+  const drains = new Drains(client, () => registrar, new Logger({ level: "info", sinks: [] }));
   const offer = { service: "shop", address };
   const { signal } = t;
   const check: { health: Health | undefined } = { health: "passing" };
   const store = (): void => registrar.set({ ...offer, ...drains.verdictOf("shop") });
   drains.add({ offer, health: () => check.health, store }, signal);
   const drain = drains.open({ services: ["shop"], limitMs, signal, onRefusal() {} });
-  const begin = (cause: Cause = "inputs"): Promise<boolean> =>
-    drains.begin([drain], { cause, signal });
+  const begin = (isPaced = false, hasFailed = false): Promise<boolean> =>
+    drains.begin([drain], { isPaced, hasFailed, signal });
   /** Ends the drain, and resolves when the cluster has stored or refused that. */
   const pass = (): Promise<void> => (drain.notePassing(), registrar.flush().catch(() => {}));
-  return { drains, drain, check, log, offer, begin, pass };
+  return { drains, drain, check, offer, begin, pass };
 }
 
 test("an outage holds back the reload of a program that may be listed, and of no other", async (t) => {
   const { check, begin } = setUp(t);
   for (const health of ["passing", undefined] as const) {
     check.health = health;
-    for (const cause of ["inputs", "batch", "removed"] as const)
-      assert.equal(await begin(cause), false);
+    for (const isPaced of [false, true]) assert.equal(await begin(isPaced), false);
     await sleep(LIMIT_MS);
   }
   check.health = "failing";
@@ -94,21 +90,21 @@ test("a store that fills up during a restart keeps no turn", async (t) => {
   await server.fillDatabase();
   await first.pass();
   await assert.rejects(second.begin(), /the store is full: make room/);
-  assert.equal(await second.begin("removed"), true);
 });
 
-for (const cause of ["batch", "removed"] as const) {
-  test(`a deployment's reload (${cause}) in a full store keeps the instance listed`, async (t) => {
+for (const isPaced of [true, false]) {
+  const change = isPaced ? "a batch" : "the end of a stage";
+  test(`in a full store, ${change} reloads only a program that has failed`, async (t) => {
     const { server, fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
     const { rpc } = fixture;
-    const { offer, log, begin, pass } = machineOf(t, rpc);
+    const { offer, begin, pass } = machineOf(t, rpc);
     await pass();
     await server.fillDatabase();
-    assert.equal(await begin(cause), true);
+    await assert.rejects(begin(isPaced), /the store is full: make room/);
+    assert.equal(await begin(isPaced, true), true);
     await sleep(100);
     await pass();
     assert.equal((await rpc.call(kv.range, { key: keyOf("up", offer) })).count, 1);
-    assert.match(log.join(), /without a drain/);
   });
 }
 

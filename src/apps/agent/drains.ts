@@ -1,10 +1,9 @@
 /**
  * One rule holds for the reload of an entry with `drain`:
  *
- *   A program whose instances pass is reloaded only after its turn is stored.
+ *   A program that passes all its checks is reloaded only after its turn is stored.
  *
- * So an outage delays the reload, and a refusal is a failure of the entry. The one exception is a
- * deployment in a full store, where `deploy` has decided which machines restart together.
+ * So an outage delays the reload, and a refusal is a failure of the entry.
  */
 import {
   type CallContext,
@@ -25,7 +24,7 @@ import {
 } from "../../client/directory/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
-import type { Drain, Drainer, DrainOptions } from "../templates/index.ts";
+import type { Drain, Drainer, DrainOptions, Reload } from "../templates/index.ts";
 
 /** The timeout of one try. */
 const TRY_MS = 5_000;
@@ -134,10 +133,7 @@ export class Drains implements Drainer {
     this.#announce();
   }
 
-  async begin(
-    drains: readonly Drain[],
-    { cause, signal }: Parameters<Drainer["begin"]>[1],
-  ): Promise<boolean> {
+  async begin(drains: readonly Drain[], { isPaced, hasFailed, signal }: Reload): Promise<boolean> {
     const entries = [...this.#entries].filter((entry) => drains.includes(entry));
     const { services, turn } = entries[0]!;
     // The instances of a file start just after its templates.
@@ -151,10 +147,10 @@ export class Drains implements Drainer {
     const own = listed.flatMap((service) => this.#instancesOf(service)).map(({ offer }) => offer);
     for (const offer of own) {
       const refusal = this.#registrar().refusalOf(offer);
-      if (refusal !== undefined && cause === "inputs")
+      if (refusal !== undefined && !isPaced && !hasFailed)
         throw new Error(`cannot drain, because ${offer.service} is not registered: ${refusal}`);
     }
-    const how = { isPaced: cause === "batch", needsRecords: cause === "inputs" };
+    const how = { isPaced, needsRecords: !isPaced && !hasFailed };
     try {
       // The registrar rests meanwhile, or it would put back the records that the turn has moved.
       return await this.#registrar().whileResting(
@@ -165,9 +161,9 @@ export class Drains implements Drainer {
       if (isForbidden(error)) throw new Error(refusalOf(listed), { cause: error });
       if (!(error instanceof StatusError && failureKindOf(error) === "full"))
         throw new Error(`cannot drain: ${(error as Error).message}`, { cause: error });
-      if (cause === "inputs") throw new Error(FULL, { cause: error });
-      // A full store would let the instances leave, but not return.
-      this.#logger.warn("reloading without a drain, because the store is full");
+      if (!hasFailed) throw new Error(FULL, { cause: error });
+      // The reload may be the repair. A full store would let the instances leave, but not return.
+      this.#logger.warn("reloading a failed program without a drain, because the store is full");
       return true;
     }
   }

@@ -10,11 +10,14 @@ export interface DrainOptions {
   onRefusal(): void;
 }
 
-/**
- * Why a file has changed: the machine is in a new `batch` of a stage, its stage was `removed`, or
- * anything else has changed its `inputs`, which may happen on all machines at once.
- */
-export type Cause = "batch" | "removed" | "inputs";
+/** A reload that asks for its turn. */
+export interface Reload {
+  /** A stage has named this machine in a batch. Any other change may reach all machines at once. */
+  readonly isPaced: boolean;
+  /** The last verdict of one of the program's checks was a failure. */
+  readonly hasFailed: boolean;
+  readonly signal: AbortSignal;
+}
 
 /** Takes the results of one entry's health check. */
 export interface Drain {
@@ -35,8 +38,5 @@ export interface Drainer {
    * Takes the instances out of discovery. Resolves with false if the reload must wait, as for
    * another machine or during an outage. Rejects, with words for the user, if the cluster refuses.
    */
-  begin(
-    drains: readonly Drain[],
-    how: { readonly cause: Cause; readonly signal: AbortSignal },
-  ): Promise<boolean>;
+  begin(drains: readonly Drain[], reload: Reload): Promise<boolean>;
 }

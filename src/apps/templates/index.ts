@@ -10,7 +10,7 @@
  * a value only if it is a plain word, a result of a filter of `quoting.ts`, or the template's own
  * text (`trust.ts`).
  */
-export type { Cause, Drain, Drainer, DrainOptions } from "./drainer.ts";
+export type { Drain, Drainer, DrainOptions, Reload } from "./drainer.ts";
 export { batchesOf } from "./grouping.ts";
 export type { HealthCheck, Unhealthy } from "./health.ts";
 export type { Sources } from "./inputs.ts";

@@ -1,54 +1,58 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { type Fixture, startFixture } from "../../../test/lib/clients/fixture.ts";
+import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { until } from "../../../test/lib/until.ts";
 import { sleep } from "../../common/timers/index.ts";
-import type { Cause, Drainer } from "./drainer.ts";
+import type { Drain, Drainer } from "./drainer.ts";
 import { KEY, Machine, ManualCheck, openStage } from "./machine-testkit.ts";
 
-/** Two entries with `drain`. `causes` has that of each turn. */
-function machineOf(t: TestContext, fixture: Fixture) {
-  const causes: Cause[] = [];
+const IDLE: Drain = { refusal: undefined, noteWrite() {}, notePassing() {}, noteFailed() {} };
+
+/** A machine in a trial, with two entries that drain. `paced` has a flag for each of its turns. */
+async function startTrial(t: TestContext) {
+  const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
+  const paced: boolean[] = [];
   const drains: Drainer = {
-    open: () => ({ refusal: undefined, noteWrite() {}, notePassing() {}, noteFailed() {} }),
-    begin: async (_drains, { cause }) => causes.push(cause) > 0,
+    open: () => IDLE,
+    begin: async (_drains, { isPaced }) => paced.push(isPaced) > 0,
   };
   const machine = new Machine(t, fixture, "web1", drains);
   const entry = { healthy: new ManualCheck(), drain: ["shop"], drainDelayMs: 0, report: true };
   const start = () => machine.start(entry, { ...entry, key: "other", target: "other" });
-  return { causes, machine, start };
-}
-
-test("a put during a trial needs a turn, also after a restart of the agent", async (t) => {
-  const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
-  const { causes, machine, start } = machineOf(t, fixture);
-  for (const key of [KEY, "other"]) await fixture.client.put(key, "1");
+  const { client } = fixture;
+  for (const key of [KEY, "other"]) await client.put(key, "1");
   const first = start();
   await machine.says("key");
   await (await openStage(fixture, "2")).name("web1");
   await machine.says("staged s1");
+  return { client, paced, machine, first, start };
+}
+
+test("a put during a trial needs a turn, also after a restart of the agent", async (t) => {
+  const { client, paced, machine, first, start } = await startTrial(t);
   await first.close();
   start();
   await machine.says("behind");
   await machine.says("staged s1");
-  await fixture.client.put("other", "2");
-  await until(() => causes.length === 3);
-  assert.deepEqual(causes, ["inputs", "batch", "inputs"]);
+  await client.put("other", "2");
+  await until(() => paced.length === 3);
+  assert.deepEqual(paced, [false, true, false]);
 });
 
 test("a put while the agent of a trial is stopped needs a turn", async (t) => {
-  const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
-  const { causes, machine, start } = machineOf(t, fixture);
-  for (const key of [KEY, "other"]) await fixture.client.put(key, "1");
-  const first = start();
-  await machine.says("key");
-  await (await openStage(fixture, "2")).name("web1");
-  await machine.says("staged s1");
+  const { client, paced, first, start } = await startTrial(t);
   await first.close();
-  await fixture.client.put("other", "2");
+  await client.put("other", "2");
   start();
-  await until(() => causes.length === 3);
-  assert.deepEqual(causes, ["inputs", "batch", "inputs"]);
+  await until(() => paced.length === 3);
+  assert.deepEqual(paced, [false, true, false]);
+});
+
+test("a put that ends a trial needs a turn", async (t) => {
+  const { client, paced } = await startTrial(t);
+  await client.put(KEY, "3");
+  await until(() => paced.length === 3);
+  assert.deepEqual(paced, [false, true, false]);
 });
 
 for (const verdict of ["failed", "passing"] as const) {
@@ -56,8 +60,7 @@ for (const verdict of ["failed", "passing"] as const) {
     const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
     const verdicts: string[] = [];
     const drain = {
-      refusal: undefined,
-      noteWrite() {},
+      ...IDLE,
       notePassing: () => void verdicts.push("passing"),
       noteFailed: () => void verdicts.push("failed"),
     };
@@ -78,8 +81,7 @@ for (const verdict of ["failed", "passing"] as const) {
 test("a reload that keeps failing holds back no repair, and prolongs no turn", async (t) => {
   const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
   let prolonged = 0;
-  const noteWrite = () => void prolonged++;
-  const drain = { refusal: undefined, noteWrite, notePassing() {}, noteFailed() {} };
+  const drain = { ...IDLE, noteWrite: () => void prolonged++ };
   const machine = new Machine(t, fixture, "web1", { open: () => drain, begin: async () => true });
   const healthy = Object.assign(new ManualCheck(), { isUp: false, withinMs: 6_000 });
   await fixture.client.put(KEY, "<crash>");
@@ -92,4 +94,64 @@ test("a reload that keeps failing holds back no repair, and prolongs no turn", a
   await fixture.client.put(KEY, "<good>");
   await until(() => machine.read("reloads").endsWith("<good>"));
   assert.equal(prolonged, 1);
+});
+
+for (const broken of ["the entry with drain", "another entry"]) {
+  test(`a refused turn does not hide that the check of ${broken} has failed`, async (t) => {
+    const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
+    const isUp = broken === "another entry";
+    let tries = 0;
+    const begin: Drainer["begin"] = async (_drains, { hasFailed }) => {
+      if (hasFailed) return true;
+      tries++;
+      throw new Error("the store is full");
+    };
+    const machine = new Machine(t, fixture, "web1", { open: () => IDLE, begin });
+    for (const key of [KEY, "other"]) await fixture.client.put(key, "<repair>");
+    const check = (isUp: boolean) => Object.assign(new ManualCheck(), { isUp, withinMs: 2_500 });
+    const [own, other] = [check(isUp), check(!isUp)];
+    machine.start(
+      { healthy: own, drain: ["shop"], drainDelayMs: 0 },
+      { healthy: other, key: "other", target: "other" },
+    );
+    await until(() => tries > 0 && own.runs > 0);
+    // A check that began again at a retry would now wait for longer than any pause.
+    for (const one of [own, other]) one.withinMs = 3_600_000;
+    await until(() => machine.read("reloads") === "<repair>");
+  });
+}
+
+test("steady changes let a program pass after its reload has failed for a long time", async (t) => {
+  const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
+  let hasPassed = false;
+  const drain = { ...IDLE, notePassing: () => void (hasPassed = true) };
+  const machine = new Machine(t, fixture, "web1", { open: () => drain, begin: async () => true });
+  const slow = { isUp: false, intervalMs: 250, passes: 5, withinMs: 2_000 };
+  const healthy = Object.assign(new ManualCheck(), slow);
+  machine.start({ healthy, drain: ["shop"], drainDelayMs: 0, timeoutMs: 1_000 });
+  // The wait for the verdict ends after `within` and one restart, which are 5 s together.
+  let value = 0;
+  for (; value < 70; await sleep(100)) await fixture.client.put(KEY, `<crash ${++value}>`);
+  healthy.isUp = true;
+  for (; value < 400 && !hasPassed; await sleep(100)) await fixture.client.put(KEY, `<${++value}>`);
+  assert.ok(hasPassed);
+});
+
+test("a reload that keeps timing out holds back no repair, though one check never decides", async (t) => {
+  const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
+  const machine = new Machine(t, fixture, "web1", { open: () => IDLE, begin: async () => true });
+  const reload = ["sh", "-c", "cat out >> reloads; ! grep -q hang out || exec sleep 60"];
+  const entry = { reload, timeoutMs: 300, drain: ["shop"], drainDelayMs: 0 };
+  const down = (withinMs: number) => Object.assign(new ManualCheck(), { isUp: false, withinMs });
+  await fixture.client.put(KEY, "<hang>");
+  await fixture.client.put("other", "1");
+  // Each failure of the first check repeats the reload, which begins the second check again.
+  machine.start(
+    { ...entry, healthy: down(100) },
+    { ...entry, healthy: down(2_000), key: "other", target: "other" },
+  );
+  // Eight tries take more than 3 s, so the verdict is due.
+  await until(() => machine.read("reloads").startsWith("<hang>".repeat(8)));
+  await fixture.client.put(KEY, "<good>");
+  await until(() => machine.read("reloads").endsWith("<good>"));
 });

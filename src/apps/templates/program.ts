@@ -3,7 +3,7 @@ import type { Assignment } from "../../client/rollouts/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import type { Batch } from "./batch.ts";
-import type { Cause, Drain } from "./drainer.ts";
+import type { Drain } from "./drainer.ts";
 import { blame, CommandTimeout, type Located, type TargetError, TIMEOUT_MS } from "./group.ts";
 import { Health, type HealthCheck, type HealthState, type Unhealthy } from "./health.ts";
 import type { Sources } from "./inputs.ts";
@@ -36,10 +36,12 @@ export class Program {
   readonly #drains = new Map<LoadedTemplate, Drain>();
   /** The entries that have waited for their `drain-delay`, and whose check has not passed since. */
   readonly #drained = new Set<LoadedTemplate>();
+  /** The entries whose last verdict was a failure. A new file does not change that. */
+  readonly #failed = new Set<LoadedTemplate>();
   /** What a stage asked of each entry when its file was last made. */
   readonly #assignments = new Map<LoadedTemplate, Assignment | undefined>();
-  /** Of the last change of an entry with `drain`. */
-  #cause: Cause = "inputs";
+  /** Whether the last change of an entry with `drain` came from a new batch of a stage. */
+  #isPaced = false;
   #awaitsTurn = false;
   /** When a drained program has had its `within` since its first reload, by `performance.now()`. */
   #verdictDueAt: number | undefined;
@@ -99,7 +101,11 @@ export class Program {
    */
   get needsVerdict(): boolean {
     if (this.#awaitsTurn || (this.failure ?? this.#overdue) !== undefined) return false;
-    return this.#isVerdictDue && performance.now() < this.#verdictDueAt! + this.#restartMs;
+    return this.#isVerdictDue && !this.#isVerdictLate;
+  }
+
+  get #isVerdictLate(): boolean {
+    return performance.now() >= (this.#verdictDueAt ?? Infinity) + this.#restartMs;
   }
 
   get #isVerdictDue(): boolean {
@@ -121,10 +127,12 @@ export class Program {
     assignments: ReadonlyMap<LoadedTemplate, Assignment | undefined>,
     changed: readonly LoadedTemplate[],
   ): void {
-    const causes = changed
-      .filter((loaded) => this.#drains.has(loaded))
-      .map((loaded) => causeOf(this.#assignments.get(loaded), assignments.get(loaded)));
-    if (causes.length > 0) this.#cause = causes.find((it) => it !== "inputs") ?? "inputs";
+    const isInNewBatch = (loaded: LoadedTemplate): boolean => {
+      const now = assignments.get(loaded);
+      return now !== undefined && !isDeepStrictEqual(now, this.#assignments.get(loaded));
+    };
+    const draining = changed.filter((loaded) => this.#drains.has(loaded));
+    if (draining.length > 0) this.#isPaced = draining.some(isInNewBatch);
     for (const [loaded, assignment] of assignments) this.#assignments.set(loaded, assignment);
   }
 
@@ -187,28 +195,34 @@ export class Program {
   #noteReloaded(): void {
     this.#overdue = undefined;
     this.failure = undefined;
+    // Failed reloads have used up the wait, so only now can the program get its verdict.
+    if (this.#isVerdictLate) this.#verdictDueAt = performance.now();
     this.reloads++;
     for (const { options } of this.#batch.groups.flatMap(({ members }) => members))
       this.#options.logger.info("reloaded", { target: options.target });
   }
 
-  /** The checks stop first, since one that passes would end the drain. */
+  /** A refused turn leaves the checks running, or its retries would keep them from a verdict. */
   async #drain(files: readonly Located[]): Promise<boolean> {
-    const { from, logger, signal } = this.#options;
     const entries = files.map(({ loaded }) => loaded);
-    for (const loaded of entries) this.#healths.get(loaded)?.stop();
     const due = entries.filter((it) => this.#drains.has(it) && !this.#drained.has(it));
-    if (due.length === 0) return true;
+    if (due.length > 0 && !(await this.#takeTurn(due))) return false;
+    // A check that passes would end the drain.
+    for (const loaded of entries) this.#healths.get(loaded)?.stop();
+    for (const loaded of due) this.#drained.add(loaded);
+    if (due.length > 0) await sleep(Math.max(...due.map(delayOf)), this.#options.signal);
+    return true;
+  }
+
+  async #takeTurn(due: readonly LoadedTemplate[]): Promise<boolean> {
+    const { from, logger, signal } = this.#options;
     const drains = due.map((loaded) => this.#drains.get(loaded)!);
-    const turn = from.drains!.begin(drains, { cause: this.#cause, signal });
-    const hasTurn = await blame(due[0]!, turn);
+    const reload = { isPaced: this.#isPaced, hasFailed: this.#failed.size > 0, signal };
+    const hasTurn = await blame(due[0]!, from.drains!.begin(drains, reload));
     if (!hasTurn && !this.#awaitsTurn && !signal.aborted)
       logger.info("the reload waits for its turn to drain", { target: due[0]!.options.target });
     this.#awaitsTurn = !hasTurn;
-    if (!hasTurn) return false;
-    for (const loaded of due) this.#drained.add(loaded);
-    await sleep(Math.max(...due.map(delayOf)), signal);
-    return true;
+    return hasTurn;
   }
 
   #undecided(): LoadedTemplate[] {
@@ -221,9 +235,11 @@ export class Program {
     if (state.kind === "failed") {
       const error = this.#batch.masked(state.details);
       logger.warn("the program is not healthy", { target, error });
+      this.#failed.add(loaded);
       this.#drains.get(loaded)?.noteFailed();
     } else if (state.kind === "passing") {
       logger.info("the program is healthy", { target });
+      this.#failed.delete(loaded);
       this.#drains.get(loaded)?.notePassing();
       this.#drained.delete(loaded);
     }
@@ -241,11 +257,6 @@ export class Program {
     this.#overdue = undefined;
     this.#options.onReloadDue();
   }
-}
-
-function causeOf(before: Assignment | undefined, now: Assignment | undefined): Cause {
-  if (isDeepStrictEqual(before, now)) return "inputs";
-  return now === undefined ? "removed" : "batch";
 }
 
 const delayOf = ({ options }: LoadedTemplate): number => options.drainDelayMs ?? DRAIN_DELAY_MS;
