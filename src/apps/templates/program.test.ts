@@ -121,6 +121,25 @@ for (const broken of ["the entry with drain", "another entry"]) {
   });
 }
 
+test("a machine that waits for its turn follows its program's health, and reports none", async (t) => {
+  const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
+  let hasFailed: boolean | undefined;
+  const begin: Drainer["begin"] = async (_drains, reload) => {
+    hasFailed = reload.hasFailed;
+    return false;
+  };
+  const machine = new Machine(t, fixture, "web1", { open: () => IDLE, begin });
+  const healthy = new ManualCheck();
+  await fixture.client.put(KEY, "1");
+  machine.start({ healthy, drain: ["shop"], drainDelayMs: 0, report: true });
+  await until(() => hasFailed === false && healthy.runs > 0);
+  for (const isUp of [false, true]) {
+    healthy.isUp = isUp;
+    await until(() => hasFailed === !isUp);
+  }
+  assert.deepEqual(machine.reports, ["behind"]);
+});
+
 test("steady changes let a program pass after its reload has failed for a long time", async (t) => {
   const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
   let hasPassed = false;

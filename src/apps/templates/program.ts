@@ -42,7 +42,8 @@ export class Program {
   readonly #assignments = new Map<LoadedTemplate, Assignment | undefined>();
   /** Whether the last change of an entry with `drain` came from a new batch of a stage. */
   #isPaced = false;
-  #awaitsTurn = false;
+  /** The entries whose reload waits for this machine's turn. */
+  #awaitingTurn: readonly LoadedTemplate[] = [];
   /** When a drained program has had its `within` since its first reload, by `performance.now()`. */
   #verdictDueAt: number | undefined;
   /** The longest time that an entry permits from its turn to its verdict. */
@@ -85,9 +86,10 @@ export class Program {
     return this.#drains.get(loaded)?.refusal;
   }
 
-  /** While a `reload` that has timed out is undecided, a passing check may see the old files. */
+  /** A check sees the old files before the turn, and may see them after a `reload` has timed out. */
   stateOf(loaded: LoadedTemplate): HealthState | undefined {
     const state = this.#healths.get(loaded)?.state;
+    if (state !== undefined && this.#awaitingTurn.includes(loaded)) return { kind: "waiting" };
     return this.#overdue !== undefined && state?.kind === "passing" ? { kind: "waiting" } : state;
   }
 
@@ -100,7 +102,8 @@ export class Program {
    * Nothing waits after a `reload` that has failed or timed out.
    */
   get needsVerdict(): boolean {
-    if (this.#awaitsTurn || (this.failure ?? this.#overdue) !== undefined) return false;
+    if (this.#awaitingTurn.length > 0 || (this.failure ?? this.#overdue) !== undefined)
+      return false;
     return this.#isVerdictDue && !this.#isVerdictLate;
   }
 
@@ -153,10 +156,11 @@ export class Program {
       }
       return hasTurn;
     } finally {
-      // Also after a failure, since a program that stays healthy must get its traffic back.
-      const waiting = hasTurn ? [] : files.map(({ loaded }) => loaded);
-      for (const [loaded, health] of this.#healths)
-        if (!this.#options.signal.aborted && !waiting.includes(loaded)) health.start();
+      this.#awaitingTurn = hasTurn ? [] : files.map(({ loaded }) => loaded);
+      // The checks run between any two tries. So a program that stays healthy gets its traffic back,
+      // and one that breaks or recovers while it waits is known to have done so.
+      if (!this.#options.signal.aborted)
+        for (const health of this.#healths.values()) health.start();
       const times = this.#undecided().map(({ healthy }) => healthy!.withinMs);
       if (times.length > 0) this.#verdictDueAt ??= performance.now() + Math.max(...times);
     }
@@ -202,7 +206,7 @@ export class Program {
       this.#options.logger.info("reloaded", { target: options.target });
   }
 
-  /** A refused turn leaves the checks running, or its retries would keep them from a verdict. */
+  /** The checks stop only after the turn, or the tries for it would keep them from a verdict. */
   async #drain(files: readonly Located[]): Promise<boolean> {
     const entries = files.map(({ loaded }) => loaded);
     const due = entries.filter((it) => this.#drains.has(it) && !this.#drained.has(it));
@@ -219,9 +223,8 @@ export class Program {
     const drains = due.map((loaded) => this.#drains.get(loaded)!);
     const reload = { isPaced: this.#isPaced, hasFailed: this.#failed.size > 0, signal };
     const hasTurn = await blame(due[0]!, from.drains!.begin(drains, reload));
-    if (!hasTurn && !this.#awaitsTurn && !signal.aborted)
+    if (!hasTurn && this.#awaitingTurn.length === 0 && !signal.aborted)
       logger.info("the reload waits for its turn to drain", { target: due[0]!.options.target });
-    this.#awaitsTurn = !hasTurn;
     return hasTurn;
   }
 
