@@ -128,16 +128,19 @@ test("a machine that waits for its turn follows its program's health, and report
     hasFailed = reload.hasFailed;
     return false;
   };
-  const machine = new Machine(t, fixture, "web1", { open: () => IDLE, begin });
+  const notePassing = t.mock.fn();
+  const drain = { ...IDLE, notePassing };
+  const machine = new Machine(t, fixture, "web1", { open: () => drain, begin });
   const healthy = new ManualCheck();
   await fixture.client.put(KEY, "1");
   machine.start({ healthy, drain: ["shop"], drainDelayMs: 0, report: true });
   await until(() => hasFailed === false && healthy.runs > 0);
+  notePassing.mock.resetCalls();
   for (const isUp of [false, true]) {
     healthy.isUp = isUp;
     await until(() => hasFailed === !isUp);
   }
-  assert.deepEqual(machine.reports, ["behind"]);
+  assert.deepEqual([machine.reports, notePassing.mock.callCount()], [["behind"], 0]);
 });
 
 test("steady changes let a program pass after its reload has failed for a long time", async (t) => {

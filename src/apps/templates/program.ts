@@ -243,7 +243,9 @@ export class Program {
     } else if (state.kind === "passing") {
       logger.info("the program is healthy", { target });
       this.#failed.delete(loaded);
-      this.#drains.get(loaded)?.notePassing();
+      // A pass before the turn is that of the old files, and an earlier agent's drain may go on.
+      if (this.#drained.has(loaded) || !this.#awaitingTurn.includes(loaded))
+        this.#drains.get(loaded)?.notePassing();
       this.#drained.delete(loaded);
     }
     if (this.#undecided().length === 0) this.#verdictDueAt = undefined;

@@ -135,6 +135,7 @@ async function startMany(t: TestContext, name: string, count: number, variant: V
     ...rest,
     loads: (): string => (existsSync(path("loads")) ? readFileSync(path("loads"), "utf8") : ""),
     isDown: (): boolean => !existsSync(path("up")),
+    goDown: (): void => rmSync(path("up")),
     comeUp: (): void => writeFileSync(path("up"), ""),
   }));
   /** Resolves with the machines that are down, once each other one has loaded a file or waits. */
@@ -203,7 +204,7 @@ test("in a full store, a machine waits with its reload until there is room", asy
   await until(second.loads);
 });
 
-test("in a full store, --abort takes the machines back, and they stay listed", async (t) => {
+test("in a full store, --abort repairs a broken program, and a healthy one waits for room", async (t) => {
   const { server, fixture, endpoint } = await startOwnMember(t);
   const { client, machines } = await startMany(t, "shop", 2, { endpoint });
   const stage = await openStage({ client }, { shop: "2" }, { name: "shop" });
@@ -212,10 +213,18 @@ test("in a full store, --abort takes the machines back, and they stay listed", a
   for (const { comeUp } of machines) comeUp();
   for (const { isListed } of machines) await until(isListed);
   await server.fillDatabase();
+  const [broken, healthy] = [machines[0]!, machines[1]!];
+  broken.goDown();
+  await broken.agent.logs(/the program is not healthy/);
   const { out, err } = await fixture.ctl("deploy shop --abort --yes");
   assert.match(out + err, /the store is full/);
-  await until(() => machines.every(({ loads }) => loads() === "21"));
+  await until(() => broken.loads() === "21");
+  broken.comeUp();
+  await healthy.agent.logs(/the store is full: make room/);
+  assert.equal(healthy.loads(), "2");
   for (const { isListed } of machines) assert.equal(await isListed(), true);
+  await server.freeDatabase();
+  await until(() => healthy.loads() === "21");
 });
 
 test("an agent that may not read its neighbours says so at its start, and does not reload", async (t) => {
