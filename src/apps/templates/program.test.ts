@@ -124,7 +124,9 @@ for (const broken of ["the entry with drain", "another entry"]) {
 test("a machine that waits for its turn follows its program's health, and reports none", async (t) => {
   const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
   let hasFailed: boolean | undefined;
+  let isRefused = false;
   const begin: Drainer["begin"] = async (_drains, reload) => {
+    if (isRefused) throw new Error("may not drain");
     hasFailed = reload.hasFailed;
     return false;
   };
@@ -141,6 +143,8 @@ test("a machine that waits for its turn follows its program's health, and report
     await until(() => hasFailed === !isUp);
   }
   assert.deepEqual([machine.reports, notePassing.mock.callCount()], [["behind"], 0]);
+  isRefused = true;
+  await until(() => notePassing.mock.callCount() > 0);
 });
 
 test("steady changes let a program pass after its reload has failed for a long time", async (t) => {

@@ -156,9 +156,11 @@ export class Program {
       }
       return hasTurn;
     } finally {
+      // A pass during the wait has ended no drain, so the check must pass again.
+      if (hasTurn) for (const loaded of this.#awaitingTurn) this.#healths.get(loaded)?.stop();
       this.#awaitingTurn = hasTurn ? [] : files.map(({ loaded }) => loaded);
-      // The checks run between any two tries. So a program that stays healthy gets its traffic back,
-      // and one that breaks or recovers while it waits is known to have done so.
+      // The checks run between any two tries. So a program that stays healthy gets its traffic
+      // back, and one that breaks or recovers while it waits is known to have done so.
       if (!this.#options.signal.aborted)
         for (const health of this.#healths.values()) health.start();
       const times = this.#undecided().map(({ healthy }) => healthy!.withinMs);
