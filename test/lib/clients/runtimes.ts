@@ -15,7 +15,7 @@ const PACKAGES = {
     file: "bin/bun",
   },
   deno: { name: `@deno/linux-${process.arch}-glibc`, version: "2.9.10", file: "deno" },
-  /** quord refuses this one. Release 1.4.0 ran on it. */
+  /** quord refuses this one. */
   "refused-node": { name: `node-linux-${process.arch}`, version: "20.16.0", file: "bin/node" },
   /** The oldest one that `engines` in package.json accepts. */
   "oldest-node": { name: `node-linux-${process.arch}`, version: "26.0.0", file: "bin/node" },

@@ -97,7 +97,7 @@ export class Load {
       by: `watch ${number + 1}`,
       node: () => nodes()[number % Math.max(1, nodes().length)],
       from: this.#options.from ?? 2,
-      // etcd, and quord up to 1.1.0, send the store's revision to a watcher that catches up.
+      // etcd sends the store's revision to a watcher that catches up.
       hasExactHeaders: ({ program }) => program === "quord",
       failed: (failure, node) => this.#failed(`watch: ${kindOf(failure)}`, node),
     });

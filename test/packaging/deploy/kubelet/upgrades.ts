@@ -33,8 +33,7 @@ export async function upgradeLastRelease(namespace: Namespace): Promise<void> {
   const imageId = (): Promise<string> =>
     namespace.sh(`kubectl get pod ${NAME}-0 --output jsonpath={..imageID}`);
   const lastId = await imageId();
-  // A pod stops by its own settings, and those of 1.0.0 have no preStop. So connections may fail.
-  await roll(namespace, `${UPGRADE} --wait --set image.tag=`, IMAGE);
+  assert.deepEqual(await roll(namespace, `${UPGRADE} --wait --set image.tag=`, IMAGE), []);
   assert.notEqual(await imageId(), lastId);
   assert.deepEqual(await roll(namespace, `helm upgrade store ${last} --wait`, "quord:last"), []);
   await roll(namespace, "helm rollback store --wait", IMAGE);

@@ -2,7 +2,7 @@ import { type Plant, plant } from "./plant.ts";
 
 const REBALANCE = "storage/bolt/rebalance.ts";
 
-/** Bugs that quord 1.1.0 had. They leave a file that only bbolt cannot write to. */
+/** Bugs that leave a file that only bbolt cannot write to. */
 export const FILE_PLANTS: readonly Plant[] = [
   plant(
     "inexact-parent-key",

@@ -9,15 +9,12 @@ const COPIES = "sim --copies --seeds 30";
  * part of CI that must find it: a line of `tools/suites/samples.ts`, or a file of `npm test`.
  */
 export const FOUND_IN_CI: Readonly<Record<string, string>> = {
-  // Fixed after 1.3.0.
   "suspension-unnoticed": SUSPENSIONS,
   "suspension-hidden-by-jump": SUSPENSIONS,
-  // Fixed after 1.2.0.
   "late-answer-trusted": LEASES,
   "ids-from-wall-clock": "src/consensus/member/reads/restart.test.ts",
   "past-vote-ignored": "src/consensus/member/leader/mixed-pre-vote.test.ts",
   "backoff-beside-plain-votes": "src/consensus/member/leader/mixed-pre-vote.test.ts",
-  // Fixed in 1.2.0: loss of data, and wrong answers.
   "commit-index-two-changes-behind": CHURN,
   "change-over-snapshot": CHURN,
   "proposal-posted-twice": "src/consensus/peer/transport.test.ts",
@@ -28,7 +25,6 @@ export const FOUND_IN_CI: Readonly<Record<string, string>> = {
   "lone-voter-answers-early": CHURN,
   "early-read-index-trusted": "src/consensus/member/replicas/serving.test.ts",
   "expired-reported-gone": "src/consensus/member/leases/uncommitted.test.ts",
-  // Fixed in 1.2.0: availability.
   "distant-votes-split": "src/consensus/member/leader/pre-vote-order.test.ts",
   "snapshot-commits-ahead": "src/storage/disk/wal-install.test.ts",
   "snapshot-of-later-term": "src/consensus/member/storage/sent-snapshots.test.ts",
@@ -39,13 +35,10 @@ export const FOUND_IN_CI: Readonly<Record<string, string>> = {
   "forced-own-removal": "src/server/data-dir/force-new-cluster.test.ts",
   "foreign-removal-believed": "src/consensus/peer/transport.test.ts",
   "refused-host-removed": "src/consensus/peer/server.test.ts",
-  // Fixed in 1.1.0.
   "voter-deposes-winner": "src/consensus/member/leader/elections.test.ts",
   "leader-removes-itself": "src/consensus/member/membership/last-voter.test.ts",
-  // Fixed in 1.0.0.
   "history-unchecked": COPIES,
   "ticks-skipped-under-leader": "src/consensus/member/leader/elections.test.ts",
   "campaign-overtakes-vote": "src/consensus/member/leader/elections.test.ts",
-  // Fixed in 0.9.1.
   "unfinished-snapshot-kept": "src/storage/disk/wal-install.test.ts",
 };
