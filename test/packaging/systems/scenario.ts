@@ -31,6 +31,7 @@ test("the README's commands and programs work", () =>
   withServer(["readme"], async (endpoint) => {
     const blocks = readmeAndTourOf(PACKAGE);
     const lines = blocks
+      .filter(({ language }) => language === "sh")
       .flatMap(({ code }) => code.split("\n"))
       .flatMap((line) => /\bquord\w* (\w+ shop\/workers|backup).*/.exec(line)?.[0] ?? []);
     let output = "";
