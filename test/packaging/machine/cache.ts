@@ -15,6 +15,8 @@ const BOOTSTRAP = [
   // The kernel's package depends on a maker of initrds. The guest boots without an initrd.
   "--include=linux-image-cloud-amd64,tiny-initramfs",
   "--include=systemd-sysv,dbus,adduser,sudo,iproute2,curl,docker.io,docker-cli,docker-compose",
+  // The guest has no network from which apt could get what quord's package depends on.
+  "--include=libatomic1",
   "--dpkgopt=force-unsafe-io",
   '--customize-hook=chroot "$1" sh -c "cd /root && apt-get download etcd-server"',
   "trixie",
