@@ -112,6 +112,7 @@ export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Pr
     assert.throws(() => render({ ...ISSUED, ...values }), message);
   say("helm refuses wrong values");
   checkConsole();
+  checkOwnCerts();
   checkRendered();
   await ApiServer.with(async (server) => {
     await checkVariants(server);
@@ -136,6 +137,21 @@ export function checkConsole(): void {
   );
   assert.equal(/"--endpoints=([^"]*)"/.exec(deployment)?.[1], urls.join());
   say("the console calls each member by its own name");
+}
+
+/** The tools refuse a second `--certs`, and a restore after a move from Bitnami needs its own. */
+function checkOwnCerts(): void {
+  const certsOf = (extraArgs: readonly string[] | null): string[] => {
+    const restore = { from: "s3://bucket/old", extraArgs };
+    const objects = render({ ...ISSUED, backup: { ...BACKUP, extraArgs }, restore });
+    const pods = objects.map((object) => JSON.stringify(object));
+    return pods.flatMap((pod) => pod.match(/(?<="--certs=)[^"]*/g) ?? []).sort();
+  };
+  const usual = certsOf(null);
+  const own = certsOf(["--certs=/own"]);
+  assert.equal(own.length, usual.length);
+  assert.equal(own.filter((folder) => folder === "/own").length, 2);
+  say("--certs in the extra arguments takes the place of the chart's own");
 }
 
 /** No operator is installed. This lets the server store any object of the kind, unchecked. */

@@ -46,6 +46,11 @@ securityContext:
 - { name: {{ . }}-tls, mountPath: /etc/quord/{{ . }}-tls, readOnly: true }
 {{- end }}
 
+{{/* Takes a list of extra arguments. Not empty if they have --certs, which may be given only once. */}}
+{{- define "quord.namesCerts" -}}
+{{- range . }}{{ if regexMatch "^--certs(=|$)" (toString .) }}true{{ end }}{{ end -}}
+{{- end }}
+
 {{- define "quord.backupCredentials" -}}
 envFrom:
   - secretRef: { name: {{ .Values.backup.credentialsSecret | quote }} }

@@ -18,7 +18,7 @@
     - --data-dir=/var/lib/etcd/data
     - --name=$(POD_NAME)
     - --members-file=/etc/quord/members/members
-    {{- if .Values.tls.enabled }}
+    {{- if and .Values.tls.enabled (not (include "quord.namesCerts" .Values.restore.extraArgs)) }}
     - --certs=/etc/quord/member-tls
     {{- end }}
     {{- if and .Values.backup.enabled (not (include "quord.restoresOwnDestination" .)) }}

@@ -20,7 +20,7 @@ spec:
             - {{ print "--to=" .Values.backup.destination | quote }}
             - --endpoints={{ include "quord.endpoint" . }}
             - --metrics-addr=:2382
-            {{- if .Values.tls.enabled }}
+            {{- if and .Values.tls.enabled (not (include "quord.namesCerts" .Values.backup.extraArgs)) }}
             - --certs=/etc/quord/admin-tls
             {{- end }}
             {{- if .Values.backup.encryptionSecret }}
