@@ -14,7 +14,7 @@ const PRIVATE_NAME = /^[^.]*$|\.(?:internal|local|svc)$/;
 /** The longest name in DNS. */
 const HOST_LENGTH_MAX = 253;
 
-type Head = Pick<RequestHead, "method" | "rawPath" | "peer" | "field" | "tls">;
+type Head = Pick<RequestHead, "method" | "rawPath" | "peer" | "field" | "hasInLowerCase" | "tls">;
 
 export interface AccessOptions {
   /** The origins whose pages may call, or `*` for all. */
@@ -70,7 +70,8 @@ export class Access {
     if (this.#hasLoopbackPages) return false;
     // A page cannot forge its origin, so `admitsOrigin` decides.
     if (head.field("origin") !== undefined) return true;
-    if (mayBeBrowser(head)) return false;
+    // A browser sends its origin with every other method.
+    if (["GET", "HEAD"].includes(head.method) && mayBeBrowser(head)) return false;
     return !(head.rawPath.startsWith("/v1/") && isPublicNameOnLoopback(head));
   }
 
@@ -162,12 +163,26 @@ function isPublicNameOnLoopback(head: Head): boolean {
  *
  * - `Accept-Language` is present. A script can change its value, but not remove it.
  * - `Accept-Encoding` has `deflate`, unless the request has a `Range`. Deno's `fetch` differs here.
- * - `Sec-Fetch-Mode` is absent: browsers send it only over HTTPS and to `localhost`. Node's `fetch`
- *   differs here, and so does a browser behind a proxy that ends TLS.
+ * - `Sec-Fetch-Mode` is absent: browsers send it only over HTTPS and to `localhost`. The `fetch` of
+ *   Node.js 24 differs here, and so does a browser behind a proxy that ends TLS.
  */
 function mayBeBrowser(head: Head): boolean {
   if (!has(head, "accept-language") || has(head, "sec-fetch-mode")) return false;
+  if (isNodeFetch(head)) return false;
   return has(head, "range") || head.field("accept-encoding")?.includes("deflate") === true;
+}
+
+/**
+ * The `fetch` of Node.js 26 has all three marks of a browser, but writes `connection` in lower
+ * case. A script cannot set that field, and browsers write `Connection`. A proxy that lowers all
+ * names drops the field, as RFC 9110 §7.6.1 demands. `User-Agent` is a second test for a proxy that
+ * does not, although only Chromium keeps scripts from changing it.
+ */
+function isNodeFetch(head: Head): boolean {
+  if (head.hasInLowerCase?.("connection") !== true) return false;
+  return (
+    head.field("connection") === "keep-alive" && !head.field("user-agent")?.startsWith("Mozilla/")
+  );
 }
 
 function has(head: Head, field: string): boolean {

@@ -26,6 +26,8 @@ export interface RequestHead {
   field(name: string): string | undefined;
   /** All fields. Their names are in lower case. */
   fields(): Iterable<readonly [string, string]>;
+  /** Whether the client wrote this name in lower case. Only HTTP/1 leaves it the choice. */
+  hasInLowerCase?(name: string): boolean;
 }
 
 /** One HTTP request and its response, over any version of HTTP. */
@@ -151,6 +153,10 @@ export class Http1Head implements RequestHead {
 
   fields(): Iterable<readonly [string, string]> {
     return this.request.head.fields;
+  }
+
+  hasInLowerCase(name: string): boolean {
+    return this.request.head.lines.some((line) => line.startsWith(`${name}:`));
   }
 }
 

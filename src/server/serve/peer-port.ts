@@ -89,13 +89,17 @@ export class PeerPort {
 
   #newServer(): HttpServer {
     const { promise: bootstrapping } = this.#bootstrapping;
-    const admits = ({ method = "", url = "", headers, socket }: IncomingMessage): boolean => {
+    const admits = (request: IncomingMessage): boolean => {
+      const { method = "", url = "", headers, rawHeaders, socket } = request;
       const head = {
         method,
         rawPath: url,
         peer: plainAddress(socket.remoteAddress ?? ""),
         tls: tlsClientOf(socket),
         field: (name: string): string | undefined => headers[name]?.toString(),
+        // Names and values alternate.
+        hasInLowerCase: (name: string): boolean =>
+          rawHeaders.some((text, at) => at % 2 === 0 && text === name),
       };
       return this.#access.admitsHost(head) && this.#access.admitsOrigin(head);
     };

@@ -1,5 +1,6 @@
 /** Which web pages a member serves, on all of its ports. */
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import { once } from "node:events";
 import { request } from "node:http";
 import { test, type TestContext } from "node:test";
@@ -13,6 +14,9 @@ const SOCKET: Fields = {
   "sec-websocket-version": "13",
   "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==",
 };
+
+/** A browser adds its origin to all requests but a GET. */
+const AS_BROWSER = { addsOrigin: true };
 
 async function statusOf(port: number, line: string, headers: Fields): Promise<number> {
   const [method, path, body] = line.split(" ");
@@ -48,17 +52,24 @@ async function start(t: TestContext, ...flags: string[]) {
   ];
   const revision = async (): Promise<number> =>
     ((await (await fetch(`http://127.0.0.1:${client}/v1/keys`)).json()) as any).revision;
-  const check = async (fields: Fields, statuses: readonly number[]): Promise<void> => {
+  const check = async (
+    fields: Fields,
+    statuses: readonly number[],
+    addsOrigin = false,
+  ): Promise<void> => {
     for (const [port, line, more] of routes) {
-      const status = await statusOf(port, line, { ...more, ...fields });
+      const hasOrigin = addsOrigin && !line.startsWith("GET");
+      const origin = hasOrigin && { origin: `http://${fields["host"]}` };
+      const status = await statusOf(port, line, { ...more, ...fields, ...origin });
       assert.ok(statuses.includes(status), `${line} with ${JSON.stringify(fields)}: ${status}`);
     }
   };
   return {
+    ports: { client, peer, metrics },
     serves: (fields: Fields) => check(fields, [200, 101]),
-    refuses: async (fields: Fields) => {
+    refuses: async (fields: Fields, { addsOrigin = false } = {}) => {
       const before = await revision();
-      await check(fields, "host" in fields ? [403, 421] : [403]);
+      await check(fields, "host" in fields ? [403, 421] : [403], addsOrigin);
       assert.equal(await revision(), before);
     },
   };
@@ -74,8 +85,31 @@ test("by default, every route refuses every page, also after DNS rebinding", asy
   const host = "rebound.example:2379";
   await refuses({ host, origin: `http://${host}` });
   const browser = { "accept-language": "en", "accept-encoding": "gzip, deflate" };
-  await refuses({ host, ...browser });
-  await refuses({ host: "rebound.local", ...browser, "accept-language": "" });
+  await refuses({ host, ...browser }, AS_BROWSER);
+  const asNode = { "accept-language": "*", "user-agent": "node", "x-name": "connection" };
+  for (const more of [
+    { "accept-language": "" },
+    { ...asNode, Connection: "keep-alive" },
+    { ...asNode, connection: "close" },
+    { ...asNode, connection: "keep-alive", "user-agent": "Mozilla/5.0" },
+  ])
+    await refuses({ host: "rebound.local", ...browser, ...more }, AS_BROWSER);
+});
+
+test("the fetch of Node.js reaches every port by a name that the member does not know", async (t) => {
+  const { ports } = await start(t);
+  const { lookup } = dns;
+  t.mock.method(dns, "lookup", (_name, ...rest) => lookup("127.0.0.1", ...rest));
+  const put = { method: "POST", body: '{"key":"YQ=="}' };
+  for (const [port, path, init] of [
+    [ports.client, "/v3/kv/put", put],
+    [ports.client, "/v1/keys/a", { headers: { "X-Request-Id": "1" } }],
+    [ports.metrics, "/metrics"],
+    [ports.peer, "/members"],
+  ] as const) {
+    const response = await fetch(`http://kv.shop.svc.cluster.local:${port}${path}`, init);
+    assert.equal(response.status, 200, await response.text());
+  }
 });
 
 test("if --cors names origins, every route refuses the pages of others", async (t) => {

@@ -21,6 +21,7 @@ const TOOLS = `
   const pose = (url, more) => read(url, {
     headers: { "accept-language": "", "accept-encoding": "gzip", "sec-fetch-mode": "cors", ...more },
   });
+  const AS_NODE = { "accept-language": "*", "user-agent": "node" };
   const post = (url, key, mode) =>
     read(url, { method: "POST", mode, body: JSON.stringify({ key: btoa(key) }) });
   const socket = (url, key) => new Promise((resolve, reject) => {
@@ -50,11 +51,13 @@ const ATTEMPTS: readonly (readonly [name: string, keyof Ports, script: string, w
     ["range by WebSocket", "client", 'socket(URL + "/v3/kv/range", "secret")', SECRET],
     ["get", "client", 'read(URL + "/v1/keys/secret")', SECRET],
     ["get as a program", "client", 'pose(URL + "/v1/keys/secret")', SECRET],
+    ["get as Node.js", "client", 'pose(URL + "/v1/keys/secret", AS_NODE)', SECRET],
     ["get a part", "client", 'pose(URL + "/v1/keys/secret", { range: "bytes=0-" })', SECRET],
     ["events", "client", 'events(URL + "/v1/watch")', SECRET],
     ["debug page", "client", 'read(URL + "/debug/vars")', /cmdline/],
     ["metrics", "metrics", 'read(URL + "/metrics")', /etcd_server/],
     ["members", "peer", 'read(URL + "/members")', /peerURLs/],
+    ["members as Node.js", "peer", 'pose(URL + "/members", AS_NODE)', /peerURLs/],
     ["blind put", "client", 'post(URL + "/v3/kv/put", NAME, "no-cors")'],
     ["put by WebSocket", "client", 'socket(URL + "/v3/kv/put", NAME)'],
     ["put by form", "client", 'form(URL + "/v3/kv/put", NAME)'],
@@ -131,17 +134,19 @@ say("without flags, no page reads or writes");
 
 // The metrics port and the peer port send no CORS fields.
 const named = await successes((shop) => [`--cors=${shop}`]);
-assert.deepEqual(named, { ...NOTHING, shop: allBut("metrics", "members") });
+assert.deepEqual(named, { ...NOTHING, shop: allBut("metrics", "members", "members as Node.js") });
 say("a page that --cors names reads, writes and watches");
 
 // `/v1/` serves only origins that are named.
 const foreign = allBut(
   "get",
   "get as a program",
+  "get as Node.js",
   "get a part",
   "events",
   "metrics",
   "members",
+  "members as Node.js",
   "put",
 );
 assert.deepEqual(await successes(() => ["--cors=*", "--host-whitelist=*"]), {
