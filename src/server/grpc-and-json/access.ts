@@ -14,7 +14,7 @@ const PRIVATE_NAME = /^[^.]*$|\.(?:internal|local|svc)$/;
 /** The longest name in DNS. */
 const HOST_LENGTH_MAX = 253;
 
-type Head = Pick<RequestHead, "method" | "rawPath" | "peer" | "field" | "hasInLowerCase" | "tls">;
+type Head = Pick<RequestHead, "method" | "rawPath" | "peer" | "field" | "fieldLine" | "tls">;
 
 export interface AccessOptions {
   /** The origins whose pages may call, or `*` for all. */
@@ -173,16 +173,14 @@ function mayBeBrowser(head: Head): boolean {
 }
 
 /**
- * The `fetch` of Node.js 26 has all three marks of a browser, but writes `connection` in lower
- * case. A script cannot set that field, and browsers write `Connection`. A proxy that lowers all
- * names drops the field, as RFC 9110 §7.6.1 demands. `User-Agent` is a second test for a proxy that
- * does not, although only Chromium keeps scripts from changing it.
+ * The `fetch` of Node.js 26 has all three marks of a browser, but its second field is `connection`,
+ * in lower case. A script cannot set that field, and browsers write `Connection`. Most proxies drop
+ * the field (RFC 9110 §7.6.1). Behind one that only lowers its name, Firefox has it in a later
+ * line, and Chromium keeps scripts from changing `User-Agent`.
  */
 function isNodeFetch(head: Head): boolean {
-  if (head.hasInLowerCase?.("connection") !== true) return false;
-  return (
-    head.field("connection") === "keep-alive" && !head.field("user-agent")?.startsWith("Mozilla/")
-  );
+  const hasLine = head.fieldLine?.(1) === "connection: keep-alive";
+  return hasLine && head.field("user-agent")?.startsWith("Mozilla/") !== true;
 }
 
 function has(head: Head, field: string): boolean {

@@ -26,8 +26,8 @@ export interface RequestHead {
   field(name: string): string | undefined;
   /** All fields. Their names are in lower case. */
   fields(): Iterable<readonly [string, string]>;
-  /** Whether the client wrote this name in lower case. Only HTTP/1 leaves it the choice. */
-  hasInLowerCase?(name: string): boolean;
+  /** A field as the client wrote it, such as `Host: a` for the index 0. Only HTTP/1 has lines. */
+  fieldLine?(index: number): string | undefined;
 }
 
 /** One HTTP request and its response, over any version of HTTP. */
@@ -155,8 +155,8 @@ export class Http1Head implements RequestHead {
     return this.request.head.fields;
   }
 
-  hasInLowerCase(name: string): boolean {
-    return this.request.head.lines.some((line) => line.startsWith(`${name}:`));
+  fieldLine(index: number): string | undefined {
+    return this.request.head.lines[index];
   }
 }
 

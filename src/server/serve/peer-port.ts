@@ -98,8 +98,7 @@ export class PeerPort {
         tls: tlsClientOf(socket),
         field: (name: string): string | undefined => headers[name]?.toString(),
         // Names and values alternate.
-        hasInLowerCase: (name: string): boolean =>
-          rawHeaders.some((text, at) => at % 2 === 0 && text === name),
+        fieldLine: (index: number): string => rawHeaders.slice(2 * index, 2 * index + 2).join(": "),
       };
       return this.#access.admitsHost(head) && this.#access.admitsOrigin(head);
     };

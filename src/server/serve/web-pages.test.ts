@@ -86,20 +86,23 @@ test("by default, every route refuses every page, also after DNS rebinding", asy
   await refuses({ host, origin: `http://${host}` });
   const browser = { "accept-language": "en", "accept-encoding": "gzip, deflate" };
   await refuses({ host, ...browser }, AS_BROWSER);
-  const asNode = { "accept-language": "*", "user-agent": "node", "x-name": "connection" };
+  const asNode = { ...browser, "accept-language": "*", "user-agent": "node" };
   for (const more of [
-    { "accept-language": "" },
-    { ...asNode, Connection: "keep-alive" },
-    { ...asNode, connection: "close" },
-    { ...asNode, connection: "keep-alive", "user-agent": "Mozilla/5.0" },
+    { ...browser, "accept-language": "" },
+    { Connection: "keep-alive", ...asNode },
+    { connection: "close", ...asNode },
+    { ...asNode, connection: "keep-alive" },
+    { connection: "keep-alive", ...asNode, "user-agent": "Mozilla/5.0" },
   ])
-    await refuses({ host: "rebound.local", ...browser, ...more }, AS_BROWSER);
+    await refuses({ host: "rebound.local", ...more }, AS_BROWSER);
 });
 
 test("the fetch of Node.js reaches every port by a name that the member does not know", async (t) => {
   const { ports } = await start(t);
   const { lookup } = dns;
-  t.mock.method(dns, "lookup", (_name, ...rest) => lookup("127.0.0.1", ...rest));
+  t.mock.method(dns, "lookup", (_name: string, options: any, done: any) =>
+    lookup("127.0.0.1", options, done),
+  );
   const put = { method: "POST", body: '{"key":"YQ=="}' };
   for (const [port, path, init] of [
     [ports.client, "/v3/kv/put", put],
