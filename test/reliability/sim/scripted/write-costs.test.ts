@@ -30,7 +30,7 @@ interface Costs {
 function isOfMember(): boolean {
   const files = getCallSites(16).map(({ scriptName }) => scriptName.replaceAll("\\", "/"));
   if (files.some((file) => /\/sim\/(disk|commit-check)/.test(file))) return false;
-  const caller = files.find((file) => !/write-costs|^node:|\/base\/|\/proto\//.test(file));
+  const caller = files.find((file) => !/write-costs|^node:|common\/base\/|\/proto\//.test(file));
   return caller !== undefined && !/\/sim\/|testkit/.test(caller);
 }
 
