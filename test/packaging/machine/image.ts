@@ -51,7 +51,8 @@ export const CONTAINER: Part = {
   },
 
   async "a member at its memory limit refuses writes, and outlives its health checks"(guest) {
-    await start(guest, "--memory 80m --pids-limit 50");
+    // The smallest limit that the manual gives for a member.
+    await start(guest, "--memory 128m --pids-limit 50");
     await guest.sh(`curl -fsS -X PUT -d value ${KEYS}/key`);
     await assert.rejects(guest.sh(FILL), /error: 429/);
     // The member is kept full until the kernel has killed a process of the container.
