@@ -159,7 +159,16 @@ export class Model {
   #checkAbort({ from }: Transcript): void {
     const { states } = this.#history;
     if (states.slice(from).some(({ isRestored }) => isRestored)) return;
-    const at = states.findLastIndex(({ stage }) => stage?.hasFailed);
+    // A full store cannot record the failure. There only a stage that no machine has got gives 0.
+    const isRemovedUnused = ({ stage, keyRevision }: State, next: State | undefined): boolean =>
+      stage !== undefined &&
+      stage.named.length + stage.returned.length === 0 &&
+      next !== undefined &&
+      next.stage === undefined &&
+      next.keyRevision === keyRevision;
+    const at = states.findLastIndex(
+      (state, index) => state.stage?.hasFailed || isRemovedUnused(state, states[index + 1]),
+    );
     assert.ok(at >= from && at < states.length - 1, "status 0, but no stage was undone");
     const { stage, file } = states[at]!;
     const names = new Set([...stage!.named, ...stage!.returned]);
