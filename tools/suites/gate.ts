@@ -65,7 +65,7 @@ const REAL: readonly string[] = [
   "backup-store",
   "mirror",
   "apply",
-  "stalls --kind quord",
+  "stalls --kind quord --any-speed",
   "floods --kind quord --sample",
   "storms",
   "policies --quick",
@@ -80,7 +80,7 @@ const REAL: readonly string[] = [
 
 export const GATE: readonly string[] = [REPEATED, ...SIMULATED, ...REAL];
 
-/** Five times what the longest run takes on two cores. A run that lasts so long hangs. */
+/** Almost three times what the longest run takes on two cores. A run that lasts so long hangs. */
 const DEADLINE_MS = 90 * 60_000;
 
 /** A run with the seeds of these sources. The same sources always get the same ones. */

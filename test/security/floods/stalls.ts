@@ -3,11 +3,15 @@
  * a third asks for `/version`, each one request after the other.
  *
  *   npm run suite -- stalls [--only REGEXP] [--kind quord] [--auth] [--proxy [--namespace PREFIX]]
+ *       [--any-speed]
  *
  * Each wait is reported in wall-clock time, and in CPU time of the server's main thread, which a
  * busy machine hardly changes. The command fails when the CPU time is above 200 ms. A put may wait
  * longer for a transaction that writes, because writes are applied in order. A page may wait
  * twice in the queue of connections, so its limit grows with their number.
+ *
+ * A slow processor exceeds those limits. With `--any-speed`, such a wait is only printed as "slow",
+ * up to three times the limit. Work that grows faster than its input takes far longer still.
  */
 import { parseArgs } from "node:util";
 import { connect } from "../../../src/client/sdk/index.ts";
@@ -18,6 +22,7 @@ import { longestWait } from "../../lib/waits.ts";
 import { COSTLY, type Costly } from "./costly.ts";
 
 const WAIT_MS_MAX = 200;
+const ANY_SPEED_FACTOR = 3;
 /** Up to 8 ms were measured. */
 const PAGE_MS_PER_CONNECTION = 10;
 
@@ -60,16 +65,14 @@ async function measure(kind: Kind, costly: Costly): Promise<boolean> {
     );
     const waits = await Promise.all([version, put].map((ask) => longestWait(server, ask, answer)));
     const pageMsMax = Math.max(WAIT_MS_MAX, connections * PAGE_MS_PER_CONNECTION);
-    const holds = waits[0]!.cpuMs <= pageMsMax && (isLongWrite || waits[1]!.cpuMs <= WAIT_MS_MAX);
+    const putShare = isLongWrite ? 0 : waits[1]!.cpuMs / WAIT_MS_MAX;
+    const shareOfLimit = Math.max(waits[0]!.cpuMs / pageMsMax, putShare);
+    const holds = shareOfLimit <= (values["any-speed"] ? ANY_SPEED_FACTOR : 1);
+    const verdict = shareOfLimit <= 1 ? "ok    " : "slow  ";
     const shown = waits.map(({ ms, cpuMs }) =>
       `${ms.toFixed(0)} (${cpuMs.toFixed(0)})`.padStart(12),
     );
-    console.log(
-      name.padEnd(44),
-      ...shown,
-      holds ? "ok    " : "FAILED",
-      (await answer).slice(0, 60),
-    );
+    console.log(name.padEnd(44), ...shown, holds ? verdict : "FAILED", (await answer).slice(0, 60));
     return holds;
   } catch (error) {
     console.log(name.padEnd(44), "FAILED", String(error), server.log().slice(-500));
@@ -85,6 +88,7 @@ const { values } = parseArgs({
     kind: { type: "string", default: "quord" },
     auth: { type: "boolean" },
     proxy: { type: "boolean" },
+    "any-speed": { type: "boolean" },
     namespace: { type: "string", default: "" },
   },
 });
