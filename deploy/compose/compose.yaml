@@ -1,7 +1,7 @@
 # Three members with TLS on one machine. docs/guides/kubernetes.md explains its use.
 
 x-container: &container
-  image: ${QUORD_IMAGE:-quord:v1.4.0}
+  image: ${QUORD_IMAGE:-quord:v2.0.0}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

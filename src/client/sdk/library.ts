@@ -6,7 +6,7 @@
 import type * as exported from "./index.ts";
 
 /** The major version of the package. Copies work together if it is the same. */
-export const MAJOR = 1;
+export const MAJOR = 2;
 
 /** The property by which clients, namespaces and transactions name their `Library`. */
 export const LIBRARY: unique symbol = Symbol.for("quord.library");

@@ -7,7 +7,7 @@ import { system } from "../system/index.ts";
 declare const BUILT_FROM_COMMIT: string | undefined;
 
 /** quord's own version; `package.json` says the same (there is a test for it). */
-export const QUORD_VERSION = "1.4.0";
+export const QUORD_VERSION = "2.0.0";
 
 /** The commit that this build was made from, in the form that `tools/commit.ts` describes. */
 export const QUORD_COMMIT: string =
