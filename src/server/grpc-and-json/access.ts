@@ -176,10 +176,11 @@ function mayBeBrowser(head: Head): boolean {
  * The `fetch` of Node.js 26 has all three marks of a browser, but its second field is `connection`,
  * in lower case. A script cannot set that field, and browsers write `Connection`. Most proxies drop
  * the field (RFC 9110 §7.6.1). Behind one that only lowers its name, Firefox has it in a later
- * line, and Chromium keeps scripts from changing `User-Agent`.
+ * line, and Chromium keeps scripts from changing `User-Agent`. Node.js closes after each HEAD.
  */
 function isNodeFetch(head: Head): boolean {
-  const hasLine = head.fieldLine?.(1) === "connection: keep-alive";
+  const connection = head.method === "HEAD" ? "close" : "keep-alive";
+  const hasLine = head.fieldLine?.(1) === `connection: ${connection}`;
   return hasLine && head.field("user-agent")?.startsWith("Mozilla/") !== true;
 }
 

@@ -107,6 +107,7 @@ test("the fetch of Node.js reaches every port by a name that the member does not
   for (const [port, path, init] of [
     [ports.client, "/v3/kv/put", put],
     [ports.client, "/v1/keys/a", { headers: { "X-Request-Id": "1" } }],
+    [ports.client, "/v1/keys/a", { method: "HEAD" }],
     [ports.metrics, "/metrics"],
     [ports.peer, "/members"],
   ] as const) {
