@@ -24,6 +24,8 @@ interface DecodeOptions {
   readonly file?: string;
   /** A label of the WHATWG Encoding Standard, such as `gbk`. By default, `encodingOf` the bytes. */
   readonly encoding?: string;
+  /** Matches characters that count as invalid bytes, although the decoder accepts them. */
+  readonly invalid?: RegExp | undefined;
 }
 
 /**
@@ -32,25 +34,50 @@ interface DecodeOptions {
  */
 export function decodeText(
   bytes: Uint8Array,
-  { file, encoding = encodingOf(bytes) }: DecodeOptions = {},
+  { file, encoding = encodingOf(bytes), invalid }: DecodeOptions = {},
 ): string {
+  const fail = (textBefore: string, problem: string): never => {
+    throw new DecodeError(`${placeAfter(textBefore)}: ${problem}`, file);
+  };
+  const wrongEncoding = `the file is not in ${encoding.toUpperCase()}`;
   const decoder = new TextDecoder(encoding, { fatal: true });
   let text: string;
   try {
     // Without `stream`, some versions of Node.js read windows-1252 as Latin-1, and lose its €.
     text = decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch {
-    // The decoder's error has no position. A lenient decoder marks invalid bytes with U+FFFD.
-    const place = placeOf("\ufffd", new TextDecoder(encoding).decode(bytes));
-    throw new DecodeError(`${place}: the file is not in ${encoding.toUpperCase()}`, file);
+    return fail(textBeforeError(bytes, encoding), wrongEncoding);
   }
-  if (!text.includes("\0")) return text;
-  const problem = "a NUL byte, as in UTF-16 without a byte order mark";
-  throw new DecodeError(`${placeOf("\0", text)}: ${problem}`, file);
+  const invalidAt = invalid === undefined ? -1 : text.search(invalid);
+  if (invalidAt >= 0) fail(text.slice(0, invalidAt), wrongEncoding);
+  const nulAt = text.indexOf("\0");
+  if (nulAt >= 0) fail(text.slice(0, nulAt), "a NUL byte, as in UTF-16 without a byte order mark");
+  return text;
 }
 
-/** The line and the column in which a character first occurs. */
-function placeOf(character: string, text: string): string {
-  const lines = text.slice(0, text.indexOf(character)).split(/\r\n?|\n/);
+/**
+ * The decoder's error has no position, so this bisects for the longest beginning that decodes. With
+ * `stream`, the decoder holds back the bytes of an unfinished character.
+ */
+function textBeforeError(bytes: Uint8Array, encoding: string): string {
+  let text = "";
+  let validLength = 0;
+  let invalidLength = bytes.length + 1;
+  while (invalidLength - validLength > 1) {
+    const length = Math.floor((validLength + invalidLength) / 2);
+    const decoder = new TextDecoder(encoding, { fatal: true });
+    try {
+      text = decoder.decode(bytes.subarray(0, length), { stream: true });
+      validLength = length;
+    } catch {
+      invalidLength = length;
+    }
+  }
+  return text;
+}
+
+/** The line and the column of the character that follows `text`. */
+function placeAfter(text: string): string {
+  const lines = text.split(/\r\n?|\n/);
   return `line ${lines.length}, column ${Array.from(lines.at(-1)!).length + 1}`;
 }

@@ -37,6 +37,20 @@ test("a wrong encoding is noticed where the bytes show it", () => {
   assert.deepEqual(read({ encoding: "gbk" }, "\uFEFFA=上海"), ["A=上海"]);
 });
 
+test("Korean and Big5 are read, but not the extensions that Node.js takes for other characters", () => {
+  assert.deepEqual(read({ encoding: "euc-kr" }, bytesOf("A=\xb9\xe6")), ["A=방"]);
+  assert.deepEqual(read({ encoding: "big5" }, bytesOf("A=\xa4\xa4")), ["A=中"]);
+  for (const [encoding, character, iconvName] of [
+    ["euc-kr", "\x8c\x63", "CP949"],
+    ["windows-949", "\x8c\x63", "CP949"],
+    ["euc-kr", "\xc1\x64", "CP949"],
+    ["big5", "\x9d\xef", "BIG5-HKSCS"],
+  ] as const) {
+    const advice = new RegExp(`line 2, column 3: .*"iconv -f ${iconvName} -t UTF-8"`);
+    assert.throws(() => read({ encoding }, bytesOf(`A=1\nB=${character}`)), advice);
+  }
+});
+
 test("an archive is refused for what it is, whatever its name or format", () => {
   for (const options of [{}, { name: "a.zip" }, { format: "properties" }] as const) {
     assert.throws(() => read(options, "PK\x03\x04\x14\0"), /zip archive: unpack/);

@@ -15,6 +15,16 @@ import { OptionError } from "./option-error.ts";
 /** The advice for a file that is not in UTF-8. */
 export const NAME_ENCODING = "name its encoding, as in --encoding=gbk, windows-1252 or utf-16le";
 
+/**
+ * The encodings whose extensions Node.js lacks, with their names in iconv. In place of a syllable
+ * of CP949 or a character of Hong Kong, its decoder fails or gives a character of `MISREAD`.
+ */
+const PARTLY_KNOWN: ReadonlyMap<string, string> = new Map([
+  ["euc-kr", "CP949"],
+  ["big5", "BIG5-HKSCS"],
+]);
+const MISREAD = /[\x80-\x9f\p{Private_Use}]/u;
+
 const UNPACK = "unpack it, and import each of its files";
 
 /** Each signature has a byte that no text file has at that offset. */
@@ -59,12 +69,23 @@ export function transcode(bytes: Uint8Array, encoding: string, findings: Finding
 }
 
 function decodeAs(encoding: string, bytes: Uint8Array): string {
+  const iconvName = PARTLY_KNOWN.get(standardName(encoding));
   try {
-    return decodeText(bytes, { encoding });
+    return decodeText(bytes, { encoding, invalid: iconvName === undefined ? undefined : MISREAD });
   } catch (error) {
-    if (error instanceof DecodeError)
-      throw new KeyFileError(`${error.problem}: name another --encoding`);
+    if (!(error instanceof DecodeError)) throw error;
+    const orConvert =
+      iconvName === undefined ? "" : `, or convert the file with "iconv -f ${iconvName} -t UTF-8"`;
+    throw new KeyFileError(`${error.problem}: name another --encoding${orConvert}`);
+  }
+}
+
+/** For example `euc-kr` for `windows-949`. Throws `OptionError` for an unknown label. */
+function standardName(label: string): string {
+  try {
+    return new TextDecoder(label).encoding;
+  } catch {
     const known = "gbk, gb18030, big5, shift_jis, euc-kr, windows-1252 or utf-16le";
-    throw new OptionError(`--encoding ${quoteText(encoding)} is unknown: try ${known}`);
+    throw new OptionError(`--encoding ${quoteText(label)} is unknown: try ${known}`);
   }
 }
