@@ -4,6 +4,7 @@ import {
   bytesToText,
   crc32c,
   endsWithDigest,
+  endsWithSector,
   quoteBytes,
   SHA256_BYTES,
   textToBytes,
@@ -54,7 +55,11 @@ export function snapshotStatus(utl: Utl, path: string): Promise<SnapshotStatus> 
 /** Only the digest shows a changed bit inside a value. */
 async function checkDigest(utl: Utl, path: string): Promise<void> {
   const { size } = await stat(path);
-  if (!endsWithDigest(size)) return;
+  if (endsWithSector(size)) return;
+  if (!endsWithDigest(size)) {
+    const problem = `${size} bytes are not a database and its SHA-256`;
+    throw new Exit(EXIT.error, `snapshot is not whole: ${problem}`);
+  }
   const progress = utl.progress("checking", size);
   let bytesRead = 0;
   try {

@@ -256,6 +256,16 @@ test("a snapshot with a wrong digest is not restored, and its status fails", asy
   assert.match(cut.err, /\nError: snapshot missing hash but --skip-hash-check=false\n$/);
 });
 
+test("the status of a snapshot fails if its end is cut off or longer, although its pages are whole", async () => {
+  const bytes = await readFile(path);
+  for (const changed of [bytes.subarray(0, -1), Buffer.concat([bytes, Buffer.from("\n")])]) {
+    await writeFile(path, changed);
+    const status = await runUtl(["snapshot", "status", path]);
+    assert.deepEqual([status.status, status.out], [1, ""]);
+    assert.match(status.err, new RegExp(`^Error: snapshot is not whole: ${changed.length} bytes`));
+  }
+});
+
 test("defragmenting keeps the contents and removes free pages", async () => {
   const dataDir = await restoreInto("defragmented", ...CLUSTER);
   const db = join(dataDir, "member/snap/db");

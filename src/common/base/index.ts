@@ -29,7 +29,7 @@ export { ByteCollector } from "./byte-collector.ts";
 export { ChecksumTotal } from "./checksums/checksum-total.ts";
 export { combineCrc32c } from "./checksums/crc32c-combine.ts";
 export { crc32c } from "./checksums/crc32c.ts";
-export { endsWithDigest, SHA256_BYTES } from "./checksums/snapshot-digest.ts";
+export { endsWithDigest, endsWithSector, SHA256_BYTES } from "./checksums/snapshot-digest.ts";
 export { type DamagedPart, DamageError } from "./damage.ts";
 export { DecodeError, decodeText, encodingOf } from "./decode-text.ts";
 export { deeper } from "./deeper.ts";

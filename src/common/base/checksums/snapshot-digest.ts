@@ -7,3 +7,8 @@ const SECTOR_BYTES = 512;
 export function endsWithDigest(fileBytes: number): boolean {
   return fileBytes % SECTOR_BYTES === SHA256_BYTES;
 }
+
+/** Whether a file can be a whole database without a digest. */
+export function endsWithSector(fileBytes: number): boolean {
+  return fileBytes % SECTOR_BYTES === 0;
+}
