@@ -109,11 +109,19 @@ test("all raised alarms are disarmed", async () => {
   assert.deepEqual(request, { action: DEACTIVATE, memberID: 11n, alarm: api.ALARM_TYPE.NOSPACE });
 });
 
-test("a password loses the blanks that Go knows, and keeps a byte order mark", async () => {
+test("a password loses the blanks that Go knows, among which U+FEFF is not", async () => {
   const line = "\u0085\uFEFFsecret\uFEFF\u0085 \r\n";
   for (const command of ["user add u", "user add u --interactive=false"]) {
     const { password } = await requestOf(command, api.AuthUserAddRequest, line + line);
     assert.equal(password, "\uFEFFsecret\uFEFF");
+  }
+});
+
+test("a piped password loses the byte order mark with which its file begins", async () => {
+  for (const command of ["user add u", "user add u --interactive=false"]) {
+    const file = "\uFEFFsecret\r\nsecret\r\n";
+    const { password } = await requestOf(command, api.AuthUserAddRequest, file);
+    assert.equal(password, "secret");
   }
 });
 

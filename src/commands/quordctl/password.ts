@@ -3,11 +3,11 @@ import type { Ctl } from "./ctl.ts";
 
 /** Asks for a password, without showing it at a terminal. Blanks around it are dropped. */
 export async function askPassword(ctl: Ctl, prompt: string): Promise<string> {
-  const { io, lines, questions } = ctl;
+  const { io, questions } = ctl;
   questions.write(prompt);
   const terminal = io.stdin as Partial<NodeJS.ReadStream>;
   try {
-    const typed = terminal.isTTY === true ? await readHidden(io) : await lines.lastOrNext();
+    const typed = terminal.isTTY === true ? await readHidden(io) : await pipedLine(ctl);
     return withoutBlanks(typed);
   } finally {
     questions.write("\n");
@@ -15,9 +15,15 @@ export async function askPassword(ctl: Ctl, prompt: string): Promise<string> {
 }
 
 /** The next line of standard input, without blanks around it. etcdctl takes only its first word. */
-export async function scanPassword({ lines, isEtcdctl }: Ctl): Promise<string> {
+export async function scanPassword(ctl: Ctl): Promise<string> {
+  const line = await pipedLine(ctl);
+  return ctl.isEtcdctl ? (WORD.exec(line)?.[0] ?? "") : withoutBlanks(line);
+}
+
+/** A file's byte order mark is no part of the password in it. etcdctl keeps the mark. */
+async function pipedLine({ lines, isEtcdctl }: Ctl): Promise<string> {
   const line = await lines.lastOrNext();
-  return isEtcdctl ? (WORD.exec(line)?.[0] ?? "") : withoutBlanks(line);
+  return isEtcdctl ? line : line.replace(/^\uFEFF/, "");
 }
 
 /**

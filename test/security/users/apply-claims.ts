@@ -268,6 +268,7 @@ policies: {app: {prefix: app/, maxBytes: 1KiB}}`;
     for (const content of [`${password}\n\n`, marked, Buffer.from(marked, "utf16le")])
       assert.equal(await applied(content), NOTHING);
     assert.match(await applied(Buffer.from(password, "latin1")), /not in UTF-8/);
+    assert.match(await applied("secret-\uFFFD x"), /has U\+FFFD/);
     assert.match(await applied(`${password} \r\n`), /a space before or after/);
     assert.match(await applied(`${password}\nnote`), /more than one line/);
     assert.match(await applied("\n"), /is empty/);

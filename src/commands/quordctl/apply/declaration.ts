@@ -160,6 +160,7 @@ function passwordOf(file: string, path: string): string {
 
 /** Finds what would make the stored password differ from the one that its owner types. */
 function passwordProblem(password: string): string | undefined {
+  if (password.includes("\uFFFD")) return "has U+FFFD, an editor's mark for a lost character";
   if (/[\r\n]/.test(password)) return "has more than one line";
   if (/\p{Cc}/u.test(password)) return "has a control character";
   if (password !== password.trim()) return "has a space before or after the password";
