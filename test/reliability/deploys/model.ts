@@ -13,6 +13,8 @@ export interface Transcript {
   readonly lines: Line[];
   /** The index of a state from before its start. */
   readonly from: number;
+  /** Whether the store may have been full at some time since its start. */
+  metFullStore: boolean;
 }
 
 /** A program was down from before the state `from` was followed by another, until after `to`. */
@@ -156,11 +158,12 @@ export class Model {
   }
 
   /** A restore meanwhile hides which machines the stage had when the command ended. */
-  #checkAbort({ from }: Transcript): void {
+  #checkAbort({ from, metFullStore }: Transcript): void {
     const { states } = this.#history;
     if (states.slice(from).some(({ isRestored }) => isRestored)) return;
     // A full store cannot record the failure. There only a stage that no machine has got gives 0.
     const isRemovedUnused = ({ stage, keyRevision }: State, next: State | undefined): boolean =>
+      metFullStore &&
       stage !== undefined &&
       stage.named.length + stage.returned.length === 0 &&
       next !== undefined &&

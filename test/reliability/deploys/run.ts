@@ -42,6 +42,8 @@ export class Run {
   #turn: Promise<unknown> = Promise.resolve();
   #isMemberDown = false;
   #isOver = false;
+  /** The calls of `fillStore` whose alarm is not yet cleared. */
+  #openFills = 0;
 
   constructor(world: World, choices: Choices) {
     [this.#world, this.choices, this.client] = [world, choices, world.fixture.client];
@@ -124,13 +126,17 @@ export class Run {
 
   /** Raises the alarm by which members refuse each put and each new lease. */
   async fillStore(fullMs: number): Promise<void> {
+    this.#openFills++;
+    for (const transcript of this.#model.transcripts) transcript.metFullStore = true;
     await this.#setAlarm(api.ALARM_ACTION.ACTIVATE);
-    this.meanwhile(sleep(fullMs).then(() => this.#setAlarm(api.ALARM_ACTION.DEACTIVATE)));
+    const cleared = sleep(fullMs).then(() => this.#setAlarm(api.ALARM_ACTION.DEACTIVATE));
+    this.meanwhile(cleared.then(() => void this.#openFills--));
   }
 
   async command(order: Order): Promise<Transcript> {
     assert.ok(!this.#isOver, "the run is over");
-    const transcript: Transcript = { order, lines: [], from: this.#history.states.length - 1 };
+    const from = this.#history.states.length - 1;
+    const transcript: Transcript = { order, lines: [], from, metFullStore: this.#openFills > 0 };
     const name = `command ${this.#model.transcripts.push(transcript)}`;
     this.#note(`${name}: ${JSON.stringify(order)}`);
     const command: Command = this.#world.startCommand(
