@@ -37,6 +37,12 @@ test("a wrong encoding is noticed where the bytes show it", () => {
   assert.deepEqual(read({ encoding: "gbk" }, "\uFEFFA=上海"), ["A=上海"]);
 });
 
+test("--encoding is not advised for a file with a byte order mark, which overrides it", () => {
+  const file = bytesOf("\xef\xbb\xbf# \xfc\na=1");
+  for (const options of [{}, { name: "a.ini" }, { name: "a.properties", encoding: "latin1" }])
+    assert.throws(() => read(options, file), /line 1, column 3: .*; save the file as UTF-8$/);
+});
+
 test("Korean and Big5 are read, but not the extensions that Node.js takes for other characters", () => {
   assert.deepEqual(read({ encoding: "euc-kr" }, bytesOf("A=\xb9\xe6")), ["A=방"]);
   assert.deepEqual(read({ encoding: "big5" }, bytesOf("A=\xa4\xa4")), ["A=中"]);

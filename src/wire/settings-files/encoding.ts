@@ -13,7 +13,7 @@ import type { Findings } from "./findings.ts";
 import { OptionError } from "./option-error.ts";
 
 /** The advice for a file that is not in UTF-8. */
-export const NAME_ENCODING = "name its encoding, as in --encoding=gbk, windows-1252 or utf-16le";
+export const NAME_ENCODING = "name its encoding, as in --encoding=gbk, latin1 or utf-16le";
 
 /**
  * The encodings whose extensions Node.js lacks, with their names in iconv. In place of a syllable
@@ -58,10 +58,15 @@ export function refuseBinary(bytes: Uint8Array): void {
   }
 }
 
+/** Whether a file begins with the byte order mark of UTF-8 or UTF-16. */
+export function hasByteOrderMark(bytes: Uint8Array): boolean {
+  return encodingOf(bytes) !== "utf-8" || bytesToKey(bytes.subarray(0, 3)) === "\xef\xbb\xbf";
+}
+
 /** Converts a file to UTF-8, unless it has a byte order mark. Throws `KeyFileError`. */
 export function transcode(bytes: Uint8Array, encoding: string, findings: Findings): Uint8Array {
+  if (hasByteOrderMark(bytes)) return bytes;
   const asUtf8 = bytesToAnyText(bytes);
-  if (encodingOf(bytes) !== "utf-8" || asUtf8.startsWith("\uFEFF")) return bytes;
   const text = decodeAs(encoding, bytes);
   if (text !== asUtf8 && asUtf8.isWellFormed() && !asUtf8.includes("\0"))
     findings.difference("the file is also valid UTF-8, with other letters: leave out --encoding");
@@ -85,7 +90,7 @@ function standardName(label: string): string {
   try {
     return new TextDecoder(label).encoding;
   } catch {
-    const known = "gbk, gb18030, big5, shift_jis, euc-kr, windows-1252 or utf-16le";
+    const known = "latin1, gbk, gb18030, big5, shift_jis, euc-kr, windows-1252 or utf-16le";
     throw new OptionError(`--encoding ${quoteText(label)} is unknown: try ${known}`);
   }
 }

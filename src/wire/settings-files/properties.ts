@@ -1,22 +1,19 @@
 /** `.properties`, as `java.util.Properties.load` reads them, with the documents of Spring Boot. */
 import { Comment, Pair, parseLines } from "dot-properties";
-import {
-  bytesToAnyText,
-  bytesToKey,
-  encodingOf,
-  quoteText,
-  textToBytes,
-} from "../../common/base/index.ts";
+import { bytesToAnyText, bytesToKey, quoteText, textToBytes } from "../../common/base/index.ts";
 import { Source, type Tree, unlessInvalid } from "../key-files/index.ts";
 import { isStructured } from "../properties/index.ts";
 import { changeTeller, checkSlashes, TEXT_AS_JSON } from "./changes.ts";
-import { NAME_ENCODING } from "./encoding.ts";
+import { hasByteOrderMark, NAME_ENCODING } from "./encoding.ts";
 import { type Findings, placed, type Tell } from "./findings.ts";
 import { activeTexts, type Document, isConditional } from "./spring-documents.ts";
 
 const ADVICE = "name the active profiles with --profile, or choose one with --document";
 const NO_SEPARATOR =
   "this line separates no documents: Spring needs exactly #--- with no comment above or below";
+const UNKNOWN_ENCODING =
+  `this setting is not ASCII, and the file is not in UTF-8: ${NAME_ENCODING}; ` +
+  "if only comments are in another encoding, remove them instead";
 
 export interface PropertiesChoice {
   /** One of several documents, from 1 on. */
@@ -27,15 +24,17 @@ export interface PropertiesChoice {
 
 /**
  * Returns the values by name. Without a choice, documents are joined as Spring does if one of
- * them has a condition, and otherwise as Java does. A file that is not in UTF-8 is read as Latin-1,
- * as Java's resource bundles are. Throws `KeyFileError`.
+ * them has a condition, and otherwise as Java does. Throws `KeyFileError`.
+ *
+ * A file that is not Unicode is accepted only if all its settings are ASCII. Java would read it as
+ * Latin-1, but the bytes do not tell whether `D6 D0` means "ÖÐ" or, in GBK, "中".
  */
 export function readProperties(
   bytes: Uint8Array,
   findings: Findings,
   { document = 0, profiles = [] }: PropertiesChoice = {},
 ): Map<string, string> {
-  const isLatin1 = isInLatin1(bytes);
+  const isLatin1 = !hasByteOrderMark(bytes) && !bytesToAnyText(bytes).isWellFormed();
   const source = new Source(isLatin1 ? textToBytes(bytesToKey(bytes)) : bytes);
   const { note, difference: say } = placed(source, findings);
   const reading = { source, note, sayOfChange: changeTeller(source, findings), isLatin1 };
@@ -134,6 +133,7 @@ function textsOf(pairs: readonly Required<Pair>[], reading: Reading): Map<string
   for (const line of pairs) {
     const [at, keyEnd, , end] = line.range;
     const typed = source.text.slice(at, end);
+    if (isLatin1 && /\P{ASCII}/u.test(typed)) source.fail(at, UNKNOWN_ENCODING);
     for (const edge of [at, keyEnd - 1]) source.refusePastedSpace(edge);
     // The library would take a comment below such a line for a name.
     if (typed.startsWith("\\\n")) source.fail(at, "this backslash continues nothing: remove it");
@@ -143,10 +143,6 @@ function textsOf(pairs: readonly Required<Pair>[], reading: Reading): Map<string
     const { key, value } = parseLines(joined, true)[0] as Pair;
     if (!key.isWellFormed() || !value.isWellFormed())
       source.fail(at, "an escape is half a surrogate pair");
-    if (isLatin1 && /[\x80-\x9f]/.test(typed))
-      source.fail(at, `the file is neither in UTF-8 nor in Latin-1: ${NAME_ENCODING}`);
-    if (isLatin1 && /[\xa0-\xff]/.test(typed))
-      note(at, `the file is not in UTF-8, so this line is read as Latin-1: ${NAME_ENCODING}`);
     checkSlashes({ name: key, at }, sayOfChange);
     if (isStructured(key, value)) sayOfChange(at, TEXT_AS_JSON);
     if (/^"[^"]*"$/.test(value)) note(at, "the quotes are part of the value, as in Java");
@@ -154,12 +150,6 @@ function textsOf(pairs: readonly Required<Pair>[], reading: Reading): Map<string
     texts.set(key, value);
   }
   return texts;
-}
-
-function isInLatin1(bytes: Uint8Array): boolean {
-  if (encodingOf(bytes) !== "utf-8") return false;
-  const text = bytesToAnyText(bytes);
-  return !text.startsWith("\uFEFF") && !text.isWellFormed();
 }
 
 /** Java refuses `C:\users`, where the library would drop the backslash. */

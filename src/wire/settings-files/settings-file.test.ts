@@ -33,7 +33,6 @@ test("values keep their meaning, also with the line ends and encodings of Window
 
 test("what other programs read differently is reported with its line", () => {
   for (const [format, file, expected] of [
-    ["properties", Buffer.from("#é\na=é", "latin1"), /^a=é,line 2, .* Latin-1: .* --encoding=/],
     ["properties", "a=1\na=2", /^a=2,line 2, .* set again/],
     ["ini", "a=1 ; x", /^a=1 ; x,line 1, .* --inline-comments/],
     ["ini", "a=1\n b=2", /^a=1\nb=2,line 2, .* indented/],
@@ -53,7 +52,6 @@ test("a wrong file is refused with the cause", () => {
     ["properties", "a=C:\\users", /^line 1, column 5: \\u needs four/],
     ["properties", "a=\\ud800", /half a surrogate/],
     ["properties", "a\u00a0= 1", /no-break space/],
-    ["properties", Buffer.from("a=\x80", "latin1"), /neither in UTF-8 nor in Latin-1/],
     ["properties", "\\\n# x", /continues nothing/],
     ["toml", "a=1\na=2", /^line 2, column 1: .* multiple times/],
     ["toml", '"a/b"=1\na.b=2', /"a\/b" is set in line 1/],
@@ -76,6 +74,30 @@ test("a wrong file is refused with the cause", () => {
       (error) => error instanceof KeyFileError && cause.test(error.message),
     );
   }
+});
+
+test("a setting of .properties that is not in UTF-8 needs --encoding, even with --force", () => {
+  for (const [encoding, bytes, text] of [
+    ["latin1", "gr\xfc\xdf", "grüß"],
+    ["windows-1252", "\x80", "€"],
+    ["iso-8859-2", "\xb3\xf3d\xbc", "łódź"],
+    ["windows-1251", "\xec\xe8\xf0", "мир"],
+    ["gbk", "\xd6\xd0\xce\xc4", "中文"],
+    // The second bytes are a no-break space and a backslash in Latin-1.
+    ["shift_jis", "\x82\xa0", "あ"],
+    ["shift_jis", "\x95\\user", "表user"],
+  ] as const) {
+    const file = Buffer.from(`a=1\n${bytes}=${bytes}`, "latin1");
+    assert.throws(() => read({ format: "properties" }, file), /line 2, .* UTF-8: .* --encoding=/);
+    assert.deepEqual(read({ format: "properties", encoding }, file), ["a=1", `${text}=${text}`]);
+  }
+});
+
+test("the comments of .properties can be in any encoding", () => {
+  const file = Buffer.from("# gr\xfc\xdf\na=\\u00e9\n! \x95\\\nb=1", "latin1");
+  assert.deepEqual(read({ format: "properties" }, file), ["a=é", "b=1"]);
+  const mixed = Buffer.concat([file, Buffer.from("\nc=grüß")]);
+  assert.throws(() => read({ format: "properties" }, mixed), /only comments .* remove them/);
 });
 
 test("a file that programs read differently is refused with the flag that lets it in", () => {

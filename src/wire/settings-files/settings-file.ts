@@ -24,7 +24,7 @@ import {
   guessFormat,
   mayBeProperties,
 } from "./detect.ts";
-import { NAME_ENCODING, refuseBinary, transcode } from "./encoding.ts";
+import { hasByteOrderMark, NAME_ENCODING, refuseBinary, transcode } from "./encoding.ts";
 import { DifferenceError, type Findings, UNHEARD } from "./findings.ts";
 import { readIni } from "./ini.ts";
 import { OptionError } from "./option-error.ts";
@@ -69,6 +69,7 @@ function readAnyFormat(file: Uint8Array, options: ImportOptions, findings: Findi
       : readByGuess(bytes, options, findings);
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error;
+    if (hasByteOrderMark(file)) throw new KeyFileError(`${error.message}; save the file as UTF-8`);
     error.message += `: ${NAME_ENCODING}`;
     if (format === undefined) error.message += "; for a file of Java, add --format=properties";
     throw error;

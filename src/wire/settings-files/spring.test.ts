@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Findings, UNHEARD } from "./findings.ts";
+import type { Findings } from "./findings.ts";
 import { type PropertiesChoice, readProperties } from "./properties.ts";
 import { matchesProfiles } from "./profile-expression.ts";
 import { readSpringYaml } from "./spring-yaml.ts";
@@ -103,11 +103,6 @@ test("with a profile, a setting that will not come back as it was is a differenc
     properties("a.b/c=1\nd.e=[1]", { profiles: ["x"] }),
     /slash will become a dot.*\n.* read as JSON/,
   );
-});
-
-test("properties that are not in UTF-8 are read as Latin-1", () => {
-  for (const text of ["[a-zäöüß]", "ÄäÖöÜü", "ÁÉÍÓÚÑ", "óþýður", "äöüß§°", "¼½¾°", "····"])
-    assert.equal(readProperties(Buffer.from(`a=${text}`, "latin1"), UNHEARD).get("a"), text);
 });
 
 test("an empty entry for profiles names no profile", () => {

@@ -64,6 +64,8 @@ async function store(
   const direct = { SPRING_CONFIG_IMPORT: `file:${copyOf(file)}`, ...active };
   // Spring judges each file, also one that import would refuse as doubtful.
   const flags = [`--prefix=${prefix}`, `--profile=${profile}`, "--force"];
+  if (extname(file) === ".properties" && !isUtf8(readFileSync(file)))
+    flags.push("--encoding=latin1");
   const { err: said } = await ctl("import", file, ...flags);
   const exported = String((await ctl("export", prefix, "--format=properties")).out);
   if (exported === "") return { file, profile, direct, said, throughQuord: [] };
