@@ -37,6 +37,13 @@ test("a wrong encoding is noticed where the bytes show it", () => {
   assert.deepEqual(read({ encoding: "gbk" }, "\uFEFFA=上海"), ["A=上海"]);
 });
 
+test("a letter of another code page is not stored as a control character", () => {
+  // "ü" of DOS, and "š" of windows-1250.
+  assert.throws(() => read({ encoding: "latin1" }, bytesOf("A=\x81")), /column 3: .* another/);
+  assert.throws(() => read({ encoding: "latin2" }, bytesOf("A=\x9a")), /column 3: .* another/);
+  assert.deepEqual(read({ encoding: "utf-8" }, "A=a\x9ab"), ["A=a\x9ab"]);
+});
+
 test("--encoding is not advised for a file with a byte order mark, which overrides it", () => {
   const file = bytesOf("\xef\xbb\xbf# \xfc\na=1");
   for (const options of [{}, { name: "a.ini" }, { name: "a.properties", encoding: "latin1" }])

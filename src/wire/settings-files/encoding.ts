@@ -74,15 +74,25 @@ export function transcode(bytes: Uint8Array, encoding: string, findings: Finding
 }
 
 function decodeAs(encoding: string, bytes: Uint8Array): string {
-  const iconvName = PARTLY_KNOWN.get(standardName(encoding));
+  const name = standardName(encoding);
+  const iconvName = PARTLY_KNOWN.get(name);
   try {
-    return decodeText(bytes, { encoding, invalid: iconvName === undefined ? undefined : MISREAD });
+    return decodeText(bytes, { encoding, invalid: signsOfMisreading(name) });
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     const orConvert =
       iconvName === undefined ? "" : `, or convert the file with "iconv -f ${iconvName} -t UTF-8"`;
     throw new KeyFileError(`${error.problem}: name another --encoding${orConvert}`);
   }
+}
+
+/**
+ * The characters which show that a file is not in the encoding of this standard name. Code pages
+ * decode the bytes that they do not assign as C1 controls, such as `81` in windows-1252.
+ */
+function signsOfMisreading(name: string): RegExp | undefined {
+  if (name.startsWith("utf-")) return undefined;
+  return PARTLY_KNOWN.has(name) ? MISREAD : /[\x80-\x9f]/;
 }
 
 /** For example `euc-kr` for `windows-949`. Throws `OptionError` for an unknown label. */
