@@ -174,16 +174,21 @@ export class Judge {
   async #checkLatest(catalog: Catalog, service: Process): Promise<void> {
     const { world, cluster } = this.#env;
     const own = catalog.timelines.find(({ id }) => id === service.timeline);
-    const timeline = own ?? catalog.timelines.at(-1);
+    const newest = catalog.timelines.at(-1);
+    const timeline = own ?? newest;
+    const restoreOwn = () => this.#restorer.restore(catalog, { kind: "latest" }, timeline?.id);
     let moment = await this.#attempt(() => this.#restorer.restore(catalog, { kind: "latest" }));
     if (moment instanceof ArchiveError && moment.problem === "ambiguous") {
       this.#askingSinceMs ??= world.nowMs;
       if (!this.mayAsk && world.nowMs - this.#askingSinceMs > MINUTE_MS) throw refusal(moment);
-      const restore = () => this.#restorer.restore(catalog, { kind: "latest" }, timeline?.id);
-      moment = await this.#attempt(restore);
+      moment = await this.#attempt(restoreOwn);
     } else {
       this.#askingSinceMs = undefined;
       if (!(moment instanceof Error)) await this.#checkNotEmpty(moment!, catalog);
+      // "latest" means the newest timeline, which a second process may have begun. Damage inside
+      // its objects is for `verify` too, but the service's own timeline must still restore.
+      else if (newest !== timeline && (await this.#isForVerify(newest!, service)))
+        moment = await this.#attempt(restoreOwn);
     }
     if (moment instanceof Error) {
       if (timeline === undefined || !(await this.#isForVerify(timeline, service)))

@@ -20,6 +20,12 @@ for (const [seed, faults] of SAMPLE.entries()) {
   });
 }
 
+test("a damaged snapshot of a second process leaves the service's timeline whole", async () => {
+  const { violation, lines } = await simulate(538560215);
+  assert.match(lines.join("\n"), /by hand: beginning a timeline.*FAULT rot/s);
+  assert.equal(violation, undefined);
+});
+
 test("a seed gives the same run again", async () => {
   const faults = ["kill", "key", "lose"] as const;
   assert.deepEqual(await simulate(7, faults), await simulate(7, faults));
