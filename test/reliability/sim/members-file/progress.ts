@@ -1,6 +1,7 @@
 /** What must hold some time after the last fault, also if the cluster needs a person. */
 import { lineOf } from "../../../../src/state/member-list/index.ts";
 import { Violation } from "../backup/world.ts";
+import { ALL_WERE_EMPTY, Inherent } from "./judge.ts";
 import { listedPods, SETTLE_MS } from "./mistakes.ts";
 import type { Pod, Site } from "./pod.ts";
 
@@ -10,6 +11,21 @@ export function expectReasons({ pods, list }: Site): void {
     if (lineOf(list, name) !== undefined && !process?.isReady && process?.waiting === undefined)
       throw new Violation(`${name} neither serves nor says why`);
   }
+}
+
+/**
+ * Whether a listed process has data of a cluster whose founders could not know of the first one.
+ * Its members may stand by before it has had a leader, so the judge has not ended the run.
+ */
+export function hasSecondFounding({ judge, pods, list }: Site): boolean {
+  return pods.some(
+    ({ name, disk: { log } }) =>
+      lineOf(list, name) !== undefined &&
+      log !== undefined &&
+      !log.isStray &&
+      !judge.isReplaced(log.clusterId) &&
+      judge.lookedLikeFirstStart(log.clusterId),
+  );
 }
 
 /**
@@ -29,6 +45,8 @@ export async function settleTakeover(site: Site): Promise<void> {
       judge.members.some(({ id }) => id === log.memberId),
   );
   const stopped = successors.find(({ server }) => server === undefined);
+  // Unlike the replaced cluster, a second founding counts against the new cluster's majority.
+  if (stopped !== undefined && hasSecondFounding(site)) throw new Inherent(ALL_WERE_EMPTY);
   if (stopped !== undefined)
     throw new Violation(`the old cluster stops ${stopped.name}, which ${stopped.lastNote}`);
   const old = pods.filter(isOld);

@@ -16,7 +16,7 @@ import { ALL_WERE_EMPTY, Inherent, Judge } from "./judge.ts";
 import { isMistake, makeMistake } from "./mistakes.ts";
 import { isOperation, OPERATIONS } from "./operations.ts";
 import { Pod, type Site } from "./pod.ts";
-import { expectReasons, settleTakeover } from "./progress.ts";
+import { expectReasons, hasSecondFounding, settleTakeover } from "./progress.ts";
 import type { Server } from "./server.ts";
 
 const FAULTS_MS = 40_000;
@@ -232,14 +232,7 @@ function inherentLimit(site: Site): string | undefined {
   const { judge, pods, list } = site;
   const clusters = new Set(pods.flatMap(({ disk }) => disk.log?.clusterId ?? []));
   if (clusters.size === 0 && judge.clusterId === undefined) return undefined;
-  // The members of a second cluster may stand by before it has had a leader.
-  const isSecond = ({ name, disk: { log } }: Pod): boolean =>
-    lineOf(list, name) !== undefined &&
-    log !== undefined &&
-    !log.isStray &&
-    !judge.isReplaced(log.clusterId) &&
-    judge.lookedLikeFirstStart(log.clusterId);
-  if (pods.some(isSecond)) return ALL_WERE_EMPTY;
+  if (hasSecondFounding(site)) return ALL_WERE_EMPTY;
   const servers = pods.flatMap(({ server }) => server ?? []);
   if (clusters.size > 1 || !servers.some((one) => canWin(one, servers))) {
     const isFounding = clusters.size > 1 || judge.clusterId === undefined;
