@@ -59,11 +59,19 @@ async function putManyKeys(): Promise<void> {
   }
 }
 
+/** The environment of a console whose jobs may take this long. */
+const withJobTime = (ms: number) => ({
+  QUORD_NODE_OPTIONS: `--import=${import.meta.resolve("./job-time.cjs")}`,
+  JOB_TIME_MS: String(ms),
+});
+/** For a test of memory that reads all of `MANY_KEYS`, which can take 30 s on a busy machine. */
+const UNHURRIED = withJobTime(10 * 60_000);
+
 /** A new console, whose peak of memory is checked at the end of the test. */
-async function opened(t: TestContext) {
+async function opened(t: TestContext, env = {}) {
   const listen = `127.0.0.1:${await freePort()}`;
   const flags = [`--listen=${listen}`, "--external-url=https://ops.example/"];
-  const running = await ConsoleProcess.start([`--endpoints=${member.endpoint}`, ...flags]);
+  const running = await ConsoleProcess.start([`--endpoints=${member.endpoint}`, ...flags], env);
   t.after(async () => {
     const status = readFileSync(`/proc/${running.pid}/status`, "utf8");
     await running.stop();
@@ -164,8 +172,16 @@ test("watches keep no place, and stalled uploads lose theirs to other users", as
   assert.equal(await root.status("GET /v1/keys/mixed/a0"), 200);
 });
 
+test("a job that is out of time is ended, and the answer names the way out", async (t) => {
+  const { root } = await opened(t, withJobTime(0));
+  const { status, text } = await root.ask(`${PREVIEW}a.env`, { body: "A=1" });
+  assert.equal(status, 413);
+  assert.match(JSON.parse(text).detail, /more time than the console has .*: use quordctl/);
+  assert.equal(await root.status("GET /v1/keys/mixed/a0"), 200);
+});
+
 test("a short file is imported into a folder with many keys between its own", async (t) => {
-  const { root } = await opened(t);
+  const { root } = await opened(t, UNHURRIED);
   const [query, body] = ["prefix=many/&name=a.env", "A=1\nZ=1"];
   const preview = await root.ask(`POST /api/import/preview?${query}`, { body });
   assert.equal(preview.status, 200, preview.text);
@@ -177,7 +193,10 @@ test("a short file is imported into a folder with many keys between its own", as
 test("a team's console without a memory limit compares a large file that the page has parsed", async (t) => {
   const listen = `127.0.0.1:${await freePort()}`;
   const flags = [`--listen=${listen}`, "--external-url=https://ops.example/"];
-  const running = await ConsoleProcess.start([`--endpoints=${member.endpoint}`, ...flags]);
+  const running = await ConsoleProcess.start(
+    [`--endpoints=${member.endpoint}`, ...flags],
+    UNHURRIED,
+  );
   t.after(() => running.stop());
   const root = await new Caller(`http://${listen}`).as({ name: "root", password: "secret" });
   const names = Array.from({ length: 150_000 }, (_, at) => `K${at}`).toSorted();
@@ -192,7 +211,7 @@ test("a team's console without a memory limit compares a large file that the pag
 
 test("a local console is not held to the memory of the Helm chart", async (t) => {
   const flags = [`--endpoints=${member.endpoint}`, "--listen=127.0.0.1:0", "--user=root:secret"];
-  const running = await ConsoleProcess.start(flags);
+  const running = await ConsoleProcess.start(flags, UNHURRIED);
   t.after(() => running.stop());
   const operator = await Caller.of(await running.link());
   const body = lines(100_000, (at) => `K${at}=${at}`);

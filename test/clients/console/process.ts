@@ -15,9 +15,11 @@ export class ConsoleProcess {
   readonly #lines: AsyncIterator<string>;
   #unusedLink: string | undefined;
 
-  private constructor(flags: readonly string[]) {
+  private constructor(flags: readonly string[], env: NodeJS.ProcessEnv) {
     const patience = ["--dial-timeout=1m", "--command-timeout=1m"];
-    this.#child = spawn(ctlProgram("quord"), ["console", ...patience, ...flags]);
+    this.#child = spawn(ctlProgram("quord"), ["console", ...patience, ...flags], {
+      env: { ...process.env, ...env },
+    });
     endWithUs(this.#child);
     this.#closed = once(this.#child, "close");
     this.#child.stderr.on("data", (chunk) => (this.log += chunk));
@@ -25,8 +27,11 @@ export class ConsoleProcess {
   }
 
   /** Rejects with the log if the command ends instead of serving. */
-  static async start(flags: readonly string[]): Promise<ConsoleProcess> {
-    const started = new ConsoleProcess(flags);
+  static async start(
+    flags: readonly string[],
+    env: NodeJS.ProcessEnv = {},
+  ): Promise<ConsoleProcess> {
+    const started = new ConsoleProcess(flags, env);
     started.#unusedLink = await started.#nextLine();
     started.origin = new URL(started.#unusedLink).origin;
     return started;
