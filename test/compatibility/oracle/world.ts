@@ -143,7 +143,10 @@ export class World {
     this.requests++;
     const { body = () => "", until, cuts = 0, fields = {} } = options;
     const answers = await this.#both((side) => {
-      const chunks = cuts === 0 ? [body(side)] : cut(body(side), new Prng(cuts));
+      // With its first answer, etcd's gateway discards the chunks that it has not read yet. Only
+      // renewals are sent several to a body, so quord alone gets these in chunks.
+      const isWhole = cuts === 0 || (side.kind !== "quord" && path === "/v3/lease/keepalive");
+      const chunks = isWhole ? [body(side)] : cut(body(side), new Prng(cuts));
       return side.http(method, path, { chunks, until, fields });
     });
     const [a, b] = answers;
