@@ -31,7 +31,13 @@ test("a build is stale when one of its inputs is changed, added, renamed or remo
 });
 
 test("a build stays valid when tests or docs change, or a source is saved unchanged", () => {
-  for (const path of ["src/a/b.ts", "src/a/b.test.ts", "src/a/testkit.ts", "README.md"]) {
+  for (const path of [
+    "src/a/b.ts",
+    "src/a/b.test.ts",
+    "src/a/testkit.ts",
+    "src/a/README.md",
+    "README.md",
+  ]) {
     assert.ok(!isStaleAfter((root) => write(root, path, "1")), path);
   }
 });

@@ -10,7 +10,8 @@ const DIGEST_FILE = "dist/sources.sha256";
 const INPUTS = ["{src,tools}/**/*", "bin/quord", "package*.json", "tsconfig.json"];
 const CHECKING_TOOLS = /^tools\/(interop|mutants|runtime|suites|tests|tidy)\//;
 
-const isNeverRead = (path: string): boolean => TEST_FILE.test(path) || CHECKING_TOOLS.test(path);
+const isNeverRead = (path: string): boolean =>
+  path.endsWith(".md") || TEST_FILE.test(path) || CHECKING_TOOLS.test(path);
 
 /** Whether the build may read this file. `path` starts at the root of the checkout. */
 export function isBuildInput(path: string): boolean {

@@ -95,7 +95,7 @@ test("the files that the workflows name exist", () => {
 test("a release is checked before it is published, by a job that has no secret", () => {
   const { permissions, jobs } = parse(read("workflows/release.yml"));
   assert.deepEqual(permissions, { contents: "read" });
-  assert.match(JSON.stringify(jobs.build), /release-check release/);
+  assert.match(JSON.stringify(jobs.build), /"node tools\/suites\/gate.ts".*release-check release/);
   assert.doesNotMatch(JSON.stringify(jobs.build), /secrets\.|permissions|--light/);
   assert.equal(jobs.publish.needs, "build");
   assert.doesNotMatch(JSON.stringify(jobs.publish), /npm (ci|install)/);

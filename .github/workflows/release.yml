@@ -29,6 +29,8 @@ jobs:
         with:
           persist-credentials: false
       - run: node tools/publish/main.ts check
+      # Fails unless the committed record has a pass of the whole gate on these sources.
+      - run: node tools/suites/gate.ts
       - uses: ./.github/actions/machine
       - run: npm ci
       - run: node tools/system-programs.ts

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { freshDir } from "../../test/lib/processes.ts";
 import { raised } from "../publish/raise-version.ts";
+import { GATE_RECORD, readRecord, recordResult } from "./gate-record.ts";
 import { GATE, seeded, summaryOf, unpassed } from "./gate.ts";
 import { append, digestOfRelease, lastPasses, nameOf, type Row, rowsOf } from "./record.ts";
 import { verdictOf } from "./runs.ts";
@@ -41,24 +42,60 @@ test("the sources decide the seeds", () => {
   assert.equal(seeded("crash", OTHER), "crash --seed 256");
 });
 
+function recordAfter(rows: readonly Row[], root = freshDir()): string {
+  mkdirSync(dirname(join(root, GATE_RECORD)), { recursive: true });
+  for (const row of rows) recordResult(root, row);
+  return root;
+}
+
 test("the gate resumes with all whose last result on these sources is not a pass", () => {
-  const file = join(freshDir(), "record");
-  assert.deepEqual(unpassed(GATE, SOURCES, rowsOf(file)), GATE);
-  append(file, rowOf("crash", "passed"));
-  append(file, rowOf("crash", "FAILED"));
-  append(file, rowOf("files", "skipped"));
-  append(file, rowOf("explore", "passed", OTHER));
-  append(file, rowOf("cuts --quick", "passed"));
+  assert.deepEqual(unpassed(GATE, readRecord(freshDir(), SOURCES)), GATE);
+  const root = recordAfter([
+    rowOf("explore", "passed", OTHER),
+    rowOf("crash", "passed"),
+    rowOf("crash", "FAILED"),
+    rowOf("files", "skipped"),
+    rowOf("sim", "passed"),
+  ]);
+  const left = GATE.filter((run) => run !== "sim");
+  assert.deepEqual(unpassed(GATE, readRecord(root, SOURCES)), left);
+  assert.deepEqual(unpassed(GATE, readRecord(root, OTHER)), GATE);
+  assert.doesNotMatch(readFileSync(join(root, GATE_RECORD), "utf8"), /explore|crash|files/);
+});
+
+test("a record with the marks of a conflict is named, and not overwritten", () => {
+  const root = recordAfter([rowOf("sim", "passed")]);
+  appendFileSync(join(root, GATE_RECORD), "=======\n");
+  assert.throws(() => recordResult(root, rowOf("crash", "passed")), /gate-record.json is no JSON/);
+  assert.match(readFileSync(join(root, GATE_RECORD), "utf8"), /sim --from/);
+});
+
+test("a result that follows a cut line can be read", () => {
+  const file = join(freshDir(), "results");
   appendFileSync(file, '\n{"sources":"00');
   append(file, rowOf("sim", "passed"));
-  const left = GATE.filter((run) => run !== "sim");
-  assert.deepEqual(unpassed(GATE, SOURCES, rowsOf(file)), left);
+  assert.deepEqual(rowsOf(file), [rowOf("sim", "passed")]);
 });
 
 test("the summary passes only with every run, and keeps earlier failures in sight", () => {
   const rows = [rowOf("crash", "FAILED"), ...GATE.map((run) => rowOf(run, "passed"))];
-  assert.match(summaryOf(SOURCES, rows), /crash --seed 255 {2}\(earlier failures: 1\).*: passed$/s);
-  assert.match(summaryOf(SOURCES, rows.slice(0, -1)), /NOT passed: 1 of \d+ runs are left$/);
+  const summary = (some: readonly Row[]) => summaryOf(readRecord(recordAfter(some), SOURCES), some);
+  assert.match(summary(rows), /crash --seed 255 {2}\(failures here: 1\).*: passed$/s);
+  assert.match(summary(rows.slice(0, -1)), /NOT passed: 1 of \d+ runs are left$/);
+});
+
+test("a checkout without node_modules may be released only with a whole pass of its sources", () => {
+  const root = freshDir();
+  for (const path of ["package.json", "tools", "test"])
+    cpSync(join(ROOT, path), join(root, path), { recursive: true });
+  const status = () => spawnSync(process.execPath, ["tools/suites/gate.ts"], { cwd: root }).status;
+  const passes = GATE.map((run) => rowOf(run, "passed", digestOfRelease(root)));
+  recordAfter(passes.slice(1), root);
+  assert.equal(status(), 1);
+  recordAfter(passes.slice(0, 1), root);
+  assert.equal(status(), 0);
+  appendFileSync(join(root, "tools/build.ts"), "\n");
+  assert.equal(status(), 1);
 });
 
 test("a run that hangs, or leaves out a part, has not passed", () => {
@@ -77,9 +114,17 @@ test("a new version, page or test keeps the digest, and a change of the product 
     path === "CHANGELOG.md" ? "## Unreleased\n" : readFileSync(join(ROOT, path), "utf8");
   const next = raised("99.0.0", read);
   for (const path of next.keys()) write(path, read(path));
+  write("tools/release/debian-pins.json", "old");
   const before = digestOfRelease(root);
+  write("tools/release/debian-pins.json", "new");
   for (const [path, text] of next) write(path, text);
-  for (const path of ["README.md", "tools/build.test.ts", "test/lib/binaries.ts"])
+  for (const path of [
+    "README.md",
+    "src/departures.md",
+    GATE_RECORD,
+    "tools/build.test.ts",
+    "test/lib/binaries.ts",
+  ])
     write(path, "new");
   assert.equal(digestOfRelease(root), before);
   appendFileSync(join(root, "src/common/command-line/version.ts"), "\n");

@@ -1,9 +1,15 @@
-/** What must pass before a release, after `.ci/run`. See docs/internals/releases.md. */
+/**
+ * What must pass before a release, after `.ci/run`. See docs/internals/releases.md.
+ *
+ * `node tools/suites/gate.ts` runs nothing, and fails unless the gate's record has a pass of each
+ * run on the present sources. The release's workflow begins with that. It needs no `npm ci`.
+ */
 import { execFileSync, spawnSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { isBuildInput } from "../last-build.ts";
+import { GATE_RECORD, type GateRecord, readRecord, recordResult } from "./gate-record.ts";
 import { digestOfRelease, RECORD_FILE, type Row, rowsOf } from "./record.ts";
 import { chosen, overridingVariable, runEach } from "./runs.ts";
 import { withSeeds } from "./seeds.ts";
@@ -88,14 +94,9 @@ export function seeded(run: string, sources: string): string {
   return withSeeds(run, Number.parseInt(sources.slice(0, 4), 16));
 }
 
-/** Those of `runs` whose last result on these sources is not a pass. */
-export function unpassed(runs: readonly string[], sources: string, rows: readonly Row[]): string[] {
-  return runs.filter((run) => historyOf(run, sources, rows).at(-1)?.verdict !== "passed");
-}
-
-function historyOf(run: string, sources: string, rows: readonly Row[]): Row[] {
-  const whole = seeded(run, sources);
-  return rows.filter((row) => row.sources === sources && row.run === whole);
+/** Those of `runs` that have no pass in the record. */
+export function unpassed(runs: readonly string[], { sources, passes }: GateRecord): string[] {
+  return runs.filter((run) => !Object.hasOwn(passes, seeded(run, sources)));
 }
 
 /**
@@ -110,11 +111,16 @@ export async function runGate(args: readonly string[]): Promise<boolean> {
     console.log(`FAILED: the gate cannot begin, because ${obstacle}`);
     return false;
   }
-  const open = (runs: readonly string[]): string[] => unpassed(runs, sources, rowsOf(RECORD_FILE));
+  const open = (runs: readonly string[]): string[] => unpassed(runs, readRecord(ROOT, sources));
   const start = (runs: readonly string[], lanes: number): Promise<boolean> =>
     runEach(
       runs.filter((run) => wanted.includes(run)).map((run) => seeded(run, sources)),
-      { lanes, deadlineMs: DEADLINE_MS, engineFlags: [] },
+      {
+        lanes,
+        deadlineMs: DEADLINE_MS,
+        engineFlags: [],
+        onResult: (row) => recordResult(ROOT, row),
+      },
     );
   console.log(`gate: ${open(GATE).length} of ${GATE.length} runs have yet to pass`);
   // A new Node.js changes the sources, so all further results would be void.
@@ -122,9 +128,7 @@ export async function runGate(args: readonly string[]): Promise<boolean> {
   await start(open(SIMULATED), availableParallelism());
   await start(open(REAL), 1);
   // The verdict is about the sources as they are now, in case they were edited meanwhile.
-  const [now, rows] = [digestOfRelease(ROOT), rowsOf(RECORD_FILE)];
-  console.log(summaryOf(now, rows));
-  return unpassed(wanted, now, rows).length === 0;
+  return unpassed(wanted, report()).length === 0;
 }
 
 function findObstacle(): string | undefined {
@@ -142,16 +146,32 @@ function findObstacle(): string | undefined {
   return changed && `${changed} is not committed`;
 }
 
-/** Shows each run's last result. A failure before a pass stays visible, as it may be a rare fault. */
-export function summaryOf(sources: string, rows: readonly Row[]): string {
-  const lines = GATE.map((run) => {
-    const history = historyOf(run, sources, rows);
-    const { verdict = "not run", seconds = 0 } = history.pop() ?? {};
+/**
+ * Shows which runs have passed. `rows` are the results on this machine: a failure before a pass
+ * stays visible, as it may be a rare fault.
+ */
+export function summaryOf(record: GateRecord, rows: readonly Row[]): string {
+  const { sources, passes } = record;
+  const lines = GATE.map((name) => {
+    const run = seeded(name, sources);
+    const history = rows.filter((row) => row.sources === sources && row.run === run);
     const failures = history.filter((row) => row.verdict === "FAILED").length;
-    const remark = failures > 0 ? `  (earlier failures: ${failures})` : "";
-    return `${`${seconds} s`.padStart(8)}: ${verdict.padEnd(8)} ${seeded(run, sources)}${remark}`;
+    const result = passes[run] ? `passed in ${passes[run].seconds} s` : "no pass";
+    return `${result.padEnd(17)} ${run}${failures > 0 ? `  (failures here: ${failures})` : ""}`;
   });
-  const left = unpassed(GATE, sources, rows).length;
+  const left = unpassed(GATE, record).length;
   const verdict = left === 0 ? "passed" : `NOT passed: ${left} of ${GATE.length} runs are left`;
   return [...lines, `gate of the sources ${sources.slice(0, 8)}: ${verdict}`].join("\n");
+}
+
+/** Prints the summary for the sources as they are now, and returns their record. */
+function report(): GateRecord {
+  const record = readRecord(ROOT, digestOfRelease(ROOT));
+  console.log(summaryOf(record, rowsOf(RECORD_FILE)));
+  return record;
+}
+
+if (import.meta.main && unpassed(GATE, report()).length > 0) {
+  console.log(`Before a release, run \`npm run suite -- gate\`, and commit ${GATE_RECORD}.`);
+  process.exitCode = 1;
 }

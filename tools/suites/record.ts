@@ -21,10 +21,18 @@ export interface Row extends Result {
   readonly at: string;
 }
 
+/**
+ * Debian can withdraw a pinned package on the day of a release. No suite of the gate depends on the
+ * pins but `release-check`, which the release's workflow repeats.
+ */
+const RENEWED_AFTER_THE_GATE = "tools/release/debian-pins.json";
+
 /** A digest of the sources that raising the version does not change. Nor do pages and tests. */
 export function digestOfRelease(root: string): string {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-  return digestOfSources(root, (path, content) => withoutVersion(path, content, version));
+  return digestOfSources(root, (path, content) =>
+    path === RENEWED_AFTER_THE_GATE ? Buffer.alloc(0) : withoutVersion(path, content, version),
+  );
 }
 
 /** The row begins with a line end, so that it stays readable after one that a crash has cut. */

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { EXIT_SKIPPED, ROOT } from "../../test/lib/binaries.ts";
 import { type Outcome, runWithin } from "./deadline.ts";
-import { append, digestOfRelease, nameOf, RECORD_FILE, type Result } from "./record.ts";
+import { append, digestOfRelease, nameOf, RECORD_FILE, type Result, type Row } from "./record.ts";
 import { unlistedSkipsIn } from "./skips.ts";
 import { findSuite, SUITES } from "./table.ts";
 
@@ -13,6 +13,8 @@ export interface RunOptions {
   /** A run that hangs fails after this time. */
   readonly deadlineMs: number;
   readonly engineFlags: readonly string[];
+  /** Hears each result that is recorded. */
+  readonly onResult?: (row: Row) => void;
 }
 
 const FAILURE_LINES = 8;
@@ -59,7 +61,7 @@ export async function runEach(runs: readonly string[], options: RunOptions): Pro
       const { output, ...result } = await runOne(run, options);
       const report = `== ${run}: ${result.verdict} in ${result.seconds} s\n${output}`;
       process.stdout.write(report);
-      record(result, sources);
+      record(result, sources, options);
       const lines = result.verdict === "FAILED" ? output.split("\n") : unlistedSkipsIn(report);
       if (lines.length > 0) failed.push([quoted(run), ...lines.slice(-FAILURE_LINES)].join("\n"));
     }
@@ -91,9 +93,11 @@ export function verdictOf({ status, output }: Outcome): Result["verdict"] {
   return status === EXIT_SKIPPED ? "skipped" : "FAILED";
 }
 
-function record(result: Result, sources: string): void {
+function record(result: Result, sources: string, { onResult }: RunOptions): void {
   if (overridingVariable() === undefined && digestOfRelease(ROOT) === sources) {
-    append(RECORD_FILE, { sources, at: new Date().toISOString(), ...result });
+    const row: Row = { sources, at: new Date().toISOString(), ...result };
+    append(RECORD_FILE, row);
+    onResult?.(row);
   } else {
     console.log("This result is not recorded: the sources have changed, or another program ran.");
   }
