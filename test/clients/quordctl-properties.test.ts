@@ -47,12 +47,10 @@ test("an import whose keys would mean something else stores nothing, unless it i
 test("an import is refused for the stored keys that set what its file sets", async () => {
   await said("import - --prefix=a/", YAML);
   for (const [file, key, isUnreadable] of [
-    ["shop.workers=8", "workers", true],
-    ["shop.workers=4", "workers", false],
     ["shop.max-size=2", "maxSize", false],
     ["SHOP_WORKERS=8", "workers", false],
     ["shop.hosts[0]=a", "hosts", false],
-    ["shop.hosts=c", "hosts", false],
+    ["shop.hosts[0]=a\nshop.hosts[1]=b\nshop.hosts[2]=c", "hosts", false],
     ["shop.routes[1].id=c", "routes", true],
   ] as const) {
     const error = await refused(importLine("a/"), file);
@@ -60,10 +58,37 @@ test("an import is refused for the stored keys that set what its file sets", asy
     assert.equal(error.includes("no program could read"), isUnreadable, file);
   }
   for (const flags of ["--in-parts", "--dry-run"])
-    assert.match(await refused(importLine("a/", flags), "shop.workers=8"), /"a\/shop\/workers"/);
-  assert.equal(await importOf("a/", "shop.workers=8", "--force"), "");
-  assert.match(await refused("import - --prefix=a/", YAML), /would stay: "a\/shop.workers"/);
-  assert.equal(await importOf("a/", "shop.workers=9", "--prune"), "");
+    assert.match(await refused(importLine("a/", flags), "shop.max-size=2"), /"a\/shop\/maxSize"/);
+  assert.equal(await importOf("a/", "shop.max-size=2", "--force"), "");
+  assert.match(await refused("import - --prefix=a/", YAML), /would stay: "a\/shop.max-size"/);
+  assert.equal(await importOf("a/", "shop.max-size=3", "--prune"), "");
+});
+
+const output = async (line: string): Promise<string> =>
+  String((await runCtl([...access, ...line.split(" ")])).out);
+
+test("a folder that is exported as properties and imported again is not written", async () => {
+  await said("import - --prefix=r/", `${YAML}\nnone: []\ndb: {user: null, ports: [1, "2"]}`);
+  const before = await output("get r/ --prefix -w json");
+  const file = await output("export r/ --format=properties");
+  for (const flags of ["", "--prune", "--in-parts", "--force"]) await importOf("r/", file, flags);
+  assert.equal(await output("get r/ --prefix -w json"), before);
+});
+
+test("an edited property goes into the key that sets it, also if the format is guessed", async () => {
+  await said("import - --prefix=s/", "db: {port: 1, host: a, old: x}");
+  await importOf("s/", "db.host=a\ndb.pool=5\ndb.port=2", "--prune");
+  await said("import - --prefix=s/", "db.host=b");
+  assert.equal(await output("get s/ --prefix"), "s/db.pool\n5\ns/db/host\nb\ns/db/port\n2\n");
+});
+
+test("a property stays out of a stored key in which it would mean something else", async () => {
+  await said("import - --prefix=t/", 'db: {rule: x}\npaths: {"[/a/**]": staff}');
+  // In a nested key, this text would be a list.
+  assert.match(await refused(importLine("t/"), "db.rule=[1, 2]"), /would stay: "t\/db\/rule"/);
+  // The key `paths/[/a/**]` would come before the new key `paths[/a/$/**]`.
+  const rules = "paths[/a/$/**]=root\npaths[/a/**]=staff";
+  assert.match(await refused(importLine("t/"), rules), /would stay: "t\/paths\//);
 });
 
 test("an import is refused for the items that a shorter list would leave behind", async () => {

@@ -31,8 +31,8 @@ const PAGE_KEYS = 20_000;
  */
 export async function findOverlaps(read: Read, query: ImportQuery): Promise<string[]> {
   const { folder, entries, prunes } = query;
-  if (charactersIn(entries.map(({ name }) => name)) > ALL_NAMES_CHARACTERS_MAX) return [];
-  const stale = prunes ? [] : await readOverlapped(read, query).catch(noneIfDenied);
+  if (isBeyondProperties(entries)) return [];
+  const stale = prunes ? [] : await readOverlapped(read, query);
   const clash = clashOf([...stale, ...entries]);
   const refusal = clash && `${clash}, so no program could read the prefix as properties`;
   if (stale.length === 0) return refusal ? [`${refusal}: remove one of them, ${KEEP_WHOLE}`] : [];
@@ -41,6 +41,11 @@ export async function findOverlaps(read: Read, query: ImportQuery): Promise<stri
     `as properties or variables, the file's settings are also in other keys, which would stay: ${keys}; ` +
     `delete these keys, as --prune does, ${KEEP_WHOLE}`;
   return refusal ? [refusal, leftovers] : [leftovers];
+}
+
+/** Whether a file has more names than a program can get as properties. */
+export function isBeyondProperties(entries: readonly Entry[]): boolean {
+  return charactersIn(entries.map(({ name }) => name)) > ALL_NAMES_CHARACTERS_MAX;
 }
 
 function charactersIn(names: readonly Uint8Array[]): number {
@@ -53,25 +58,37 @@ function noneIfDenied(error: Error): Entry[] {
 }
 
 /** The stored keys that the file does not have, but whose meaning it sets. */
-async function readOverlapped(read: Read, { folder, entries }: ImportQuery): Promise<Entry[]> {
+function readOverlapped(read: Read, { folder, entries }: ImportQuery): Promise<Entry[]> {
   const own = new Set(entries.map(({ name }) => bytesToAnyText(name)));
   const claimed = new Set([...own].flatMap((key) => marksOf(key).claims));
-  const isOverlapped = ({ key }: { key: Uint8Array }): boolean => {
-    const name = bytesToAnyText(key.subarray(folder.length));
-    return !own.has(name) && marksOf(name).yieldsTo.some((mark) => claimed.has(mark));
-  };
+  const isOverlapped = (name: string): boolean =>
+    !own.has(name) && marksOf(name).yieldsTo.some((mark) => claimed.has(mark));
+  return readStored(read, folder, isOverlapped);
+}
+
+/** Chooses keys by their names below the folder. */
+type NameFilter = (name: string) => boolean;
+
+/** The chosen keys of a folder; none if the user may not read the whole folder. */
+export function readStored(read: Read, folder: Uint8Array, keeps: NameFilter): Promise<Entry[]> {
+  return readChosen(read, folder, keeps).catch(noneIfDenied);
+}
+
+async function readChosen(read: Read, folder: Uint8Array, keeps: NameFilter): Promise<Entry[]> {
+  const isChosen = ({ key }: { key: Uint8Array }): boolean =>
+    keeps(bytesToAnyText(key.subarray(folder.length)));
   const readKeys: Read = (rest) => read({ ...rest, keysOnly: true });
   const found: Uint8Array[] = [];
   let characters = 0;
   const pages = pagesOf(prefixRange(folder), { pageSize: PAGE_KEYS, at: "latest" }, readKeys);
   for await (const page of pages) {
-    found.push(...page.filter(isOverlapped).map(({ key }) => key));
+    found.push(...page.filter(isChosen).map(({ key }) => key));
     characters += charactersIn(page.map(({ key }) => key.subarray(folder.length)));
     if (characters > ALL_NAMES_CHARACTERS_MAX) break;
   }
   if (found.length === 0) return [];
   const span = { key: found[0]!, rangeEnd: keyAfter(found.at(-1)!) };
-  return entriesOf(folder, (await list(read, span, 0, isOverlapped)).pairs);
+  return entriesOf(folder, (await list(read, span, 0, isChosen)).pairs);
 }
 
 /**

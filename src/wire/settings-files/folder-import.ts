@@ -8,24 +8,24 @@ import {
   likenessToDump,
   type Warn,
 } from "../key-files/index.ts";
-import { readSettingsFile } from "./settings-file.ts";
+import { readSettingsFile, type SettingsFile } from "./settings-file.ts";
 
 const SHOWN_BYTES_MAX = 200;
 
 /**
- * The entries to store below `folder`, in byte order, with names that leave the folder out. Throws
+ * A file whose entries are to be stored below `folder`. Their names leave the folder out. Throws
  * `KeyFileError`, also for a dump that is incomplete or has a key outside the folder.
  */
 export function readForFolder(
   file: Uint8Array,
   { options, folder }: { options: ImportOptions; folder: Uint8Array },
   warn: Warn,
-): readonly Entry[] {
+): SettingsFile {
   // Read as settings, a dump would become keys named `header/…` and `kvs`.
   if ((options.format === "json" || options.format === "yaml") && likenessToDump(file)?.isCertain)
     throw new KeyFileError("the file is a dump of etcd or Consul: choose that format");
-  const { entries, dump } = readSettingsFile(file, options, warn);
-  return dump ? entriesBelow(folder, dump) : entries;
+  const settings = readSettingsFile(file, options, warn);
+  return settings.dump ? { entries: entriesBelow(folder, settings.dump) } : settings;
 }
 
 /** A dump has whole keys. They keep their names, so all of them must be in the folder. */

@@ -39,6 +39,8 @@ export interface SettingsFile {
   readonly dump?: Dump;
   /** Set if the file is `.env`: the names of its variables. */
   readonly variables?: readonly string[];
+  /** Set if the names are those of Java's properties, as in `db.port` for the key `db/port`. */
+  readonly hasProperties?: boolean;
 }
 
 /**
@@ -98,8 +100,10 @@ function readAs(
       const texts = readDotenv(new Source(bytes), variables, options.repeated);
       return { entries: sortedEntries(texts), variables };
     }
-    case "properties":
-      return cut(readProperties(bytes, findings, { document, profiles }), findings);
+    case "properties": {
+      const texts = readProperties(bytes, findings, { document, profiles });
+      return { ...cut(texts, findings), hasProperties: true };
+    }
     case "ini": {
       const source = new Source(bytes);
       return cut(flatten(source, readIni(source, options, findings)), findings);
@@ -170,6 +174,7 @@ function readByGuess(bytes: Uint8Array, options: ImportOptions, findings: Findin
         `the format is guessed as ${guess}, and Java would read ${quoteBytes(name)} differently: ` +
           `add --format=properties or --format=${guess}`,
       );
+    else if (java && guess === "env") return { ...file, hasProperties: true };
   }
   return file;
 }

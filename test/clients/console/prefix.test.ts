@@ -115,10 +115,10 @@ test("an import and an export refuse what a Java program would read differently"
   await sdk.put("twice/quarkus/log/org.shop", "debug");
   const { revision } = await sdk.put("other", "1");
   const query = `prefix=twice/&format=properties&seen=${revision}`;
-  const clash = "quarkus.log.org.shop=info";
+  const clash = "quarkus.log.org.Shop=info";
   for (const [file, cause] of [
     ["paths[/staff/**]=closed\npaths[/**]=open", /order of a map/],
-    [clash, /both set.*"twice\/quarkus\/log\/org.shop"/s],
+    [clash, /would stay: "twice\/quarkus\/log\/org.shop"/s],
   ] as const) {
     for (const route of [previewImport, importFile])
       await assert.rejects(route(ask(query, file)), { status: 400, message: cause });

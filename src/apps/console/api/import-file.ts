@@ -3,13 +3,12 @@ import { bytesToAnyText, EMPTY_BYTES } from "../../../common/base/index.ts";
 import type { Query } from "../../../server/http-api/index.ts";
 import {
   CONTINUATION_CHOICES,
-  type Entry,
   IMPORT_FORMATS,
   type ImportOptions,
   REPEATED_CHOICES,
   type Warn,
 } from "../../../wire/key-files/index.ts";
-import { readForFolder } from "../../../wire/settings-files/index.ts";
+import { readForFolder, type SettingsFile } from "../../../wire/settings-files/index.ts";
 import { readEntryList } from "./entry-list.ts";
 import type { JobRequest } from "./request.ts";
 
@@ -24,6 +23,8 @@ export const FILE_PARAMETERS = [
   "inline-comments",
   "skip-directives",
   "force",
+  // With `format=entries`: the page has found that the names are those of properties.
+  "has-properties",
 ] as const;
 
 /** The entries to store below `folder`, in byte order. Throws `Problem` or `KeyFileError`. */
@@ -31,8 +32,9 @@ export function entriesIn(
   { query, bytes }: JobRequest,
   folder: Uint8Array,
   warn: Warn,
-): readonly Entry[] {
-  if (query.is("format", "entries")) return readEntryList(bytes);
+): SettingsFile {
+  if (query.is("format", "entries"))
+    return { entries: readEntryList(bytes), hasProperties: query.is("has-properties", "true") };
   return readForFolder(bytes, { options: optionsIn(query), folder }, warn);
 }
 

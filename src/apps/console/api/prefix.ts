@@ -27,6 +27,7 @@ import {
   findOverlaps,
   haveSameChanges,
   type ImportQuery,
+  intoStoredKeys,
   list,
   type Plan,
   pairsBelow,
@@ -142,7 +143,7 @@ export async function exportPrefix(request: JobRequest): Promise<ExportAnswer> {
 
 export async function previewImport(request: JobRequest): Promise<ImportPreview> {
   const warnings: string[] = [];
-  const query = importIn(request, (warning) => warnings.push(warning));
+  const query = await importIn(request, { warn: (warning) => warnings.push(warning) });
   const plan = await planAt(request, query);
   await refuseOverlaps(request, query);
   let bytesLeft = PREVIEW_MAX.bytes;
@@ -172,8 +173,9 @@ export async function previewImport(request: JobRequest): Promise<ImportPreview>
  * import is then planned again, and retried if the new plan makes exactly the same changes.
  */
 export async function importFile(request: JobRequest): Promise<Written> {
-  const query = importIn(request);
-  const previewed = await planAt(request, query, seenIn(request.query));
+  const seen = seenIn(request.query);
+  const query = await importIn(request, { seen });
+  const previewed = await planAt(request, query, seen);
   await refuseOverlaps(request, query);
   let written = await commit(request, previewed);
   for (let attempts = 1; written === undefined && attempts < IMPORT_ATTEMPTS_MAX; attempts++) {
@@ -204,28 +206,37 @@ function adviseParts(error: unknown): never {
   throw new TxnOverLimit(error.limit, `${error.message}, or use quordctl import --in-parts`);
 }
 
-/** Parses the file, and refuses an import that looks like an accident. */
-function importIn(request: JobRequest, warn: Warn = () => {}): ImportQuery {
+/**
+ * Parses the file, and refuses an import that looks like an accident. Properties go into the keys
+ * that set them at the revision `seen`, by default the latest.
+ */
+async function importIn(
+  request: JobRequest,
+  { warn = () => {}, seen }: { warn?: Warn; seen?: number },
+): Promise<ImportQuery> {
   const { query } = request;
   const folder = folderIn(query);
-  const entries = orInvalid(() => entriesIn(request, folder, warn));
+  const { entries, hasProperties } = orInvalid(() => entriesIn(request, folder, warn));
   if (entries.length === 0) throw new Problem(400, "the file has no keys");
   if (folder.length + entries[0]!.name.length === 0)
     throw new Problem(400, 'the name "" needs a prefix');
   const prunes = query.choice("prune", ["false", "true"]) === "true";
   if (prunes && folder.every((byte) => byte === "/".charCodeAt(0)))
     throw new Problem(400, "this would delete other keys in the whole store: name a prefix");
-  return { folder, entries, prunes };
+  if (!hasProperties) return { folder, entries, prunes };
+  const read: Read = (asked) => readFolder(request, seen ? { ...asked, revision: seen } : asked);
+  return await intoStoredKeys(read, { folder, entries, prunes });
+}
+
+/** A read of the search for related keys. Unlike `boundedReader`, it takes any number of keys. */
+function readFolder({ client, context }: JobRequest, asked: Parameters<Read>[0]): ReturnType<Read> {
+  return client.call(kv.range, asked, { ...context, receiveBytesMax: READ_MAX.bytes });
 }
 
 /** Throws `Problem` if the import would leave two keys for one setting, unless it is forced. */
 async function refuseOverlaps(request: JobRequest, query: ImportQuery): Promise<void> {
   if (optionsIn(request.query).isForced) return;
-  const limits = { ...request.context, receiveBytesMax: READ_MAX.bytes };
-  const overlaps = await findOverlaps(
-    (asked) => request.client.call(kv.range, asked, limits),
-    query,
-  );
+  const overlaps = await findOverlaps((asked) => readFolder(request, asked), query);
   if (overlaps.length > 0) throw new Problem(400, refusalOfImport(overlaps));
 }
 

@@ -12,12 +12,12 @@ import {
 import { EXIT, Exit, shellWord } from "../../../common/command-line/index.ts";
 import {
   type Dump,
-  type Entry,
   KeyFileError,
   likenessToDump,
   type Warn,
 } from "../../../wire/key-files/index.ts";
 import { refusalOfImport } from "../../../wire/properties/index.ts";
+import type { SettingsFile } from "../../../wire/settings-files/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs } from "../define.ts";
 import { folderOf, warnOfNewNames } from "./folders.ts";
@@ -40,11 +40,11 @@ export async function readEntries(
   ctl: Ctl,
   file: string,
   flags: ImportFlags,
-): Promise<readonly Entry[]> {
+): Promise<SettingsFile> {
   const stripped = folderOf(flags["strip-prefix"]);
-  const entries = await entriesIn(ctl, file, flags);
-  if (stripped.length === 0) return entries;
-  return entries.flatMap(({ name, value }) => {
+  const settings = await settingsIn(ctl, file, flags);
+  if (stripped.length === 0) return settings;
+  const entries = settings.entries.flatMap(({ name, value }) => {
     if (!isBelow(stripped, name))
       refuse(
         `the key ${quoteBytes(name)} does not begin with --strip-prefix ${quoteBytes(stripped)}`,
@@ -54,9 +54,10 @@ export async function readEntries(
     if (isFolder && flags.prefix === "") return [];
     return { name: name.subarray(stripped.length), value };
   });
+  return { ...settings, entries };
 }
 
-async function entriesIn(ctl: Ctl, file: string, flags: ImportFlags): Promise<readonly Entry[]> {
+async function settingsIn(ctl: Ctl, file: string, flags: ImportFlags): Promise<SettingsFile> {
   const settings = await import("../../../wire/settings-files/index.ts");
   const options = { ...optionsOf(flags), name: basename(file) };
   const name = file === "-" ? "standard input" : readableText(file);
@@ -73,10 +74,10 @@ async function entriesIn(ctl: Ctl, file: string, flags: ImportFlags): Promise<re
     if (bytes.length > PARTS_FILE_BYTES_MAX)
       warn(`for an import in parts, ${overLimit(PARTS_FILE_BYTES_MAX)}`);
     if (flags.format === "json" || flags.format === "yaml") checkDumpAsSettings(bytes, flags, warn);
-    const { entries, dump, variables = [] } = settings.readSettingsFile(bytes, options, warn);
-    warnOfNewNames(ctl, variables);
-    if (dump) checkDump(ctl, dump, flags, warn);
-    return entries;
+    const parsed = settings.readSettingsFile(bytes, options, warn);
+    warnOfNewNames(ctl, parsed.variables ?? []);
+    if (parsed.dump) checkDump(ctl, parsed.dump, flags, warn);
+    return parsed;
   } catch (error) {
     if (error instanceof settings.OptionError) badArgs(error.message);
     if (error instanceof settings.DifferenceError && prunesWholeStore(flags))

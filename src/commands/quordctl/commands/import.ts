@@ -7,6 +7,7 @@ import {
   countsOf,
   findOverlaps,
   type ImportQuery,
+  intoStoredKeys,
   pairsBelow,
   planImport,
 } from "../../../client/transfer/index.ts";
@@ -49,12 +50,13 @@ quordctl export shop/ | quordctl import - --prefix staging/shop/`,
     if (args.length !== 1) badArgs("import command needs one file, or - for standard input");
     ctl.requireFormat("simple", "json");
     const folder = folderOf(flags.prefix);
-    const entries = await readEntries(ctl, args[0]!, flags);
+    const { entries, hasProperties } = await readEntries(ctl, args[0]!, flags);
     if (flags.prune) refuseWiping(flags, entries);
     if (folder.length === 0 && entries[0]?.name.length === 0)
       throw new Exit(EXIT.invalidInput, 'the name "" needs a prefix');
     const client = await ctl.connect(undefined, { isQuiet: true });
-    const query = { folder, entries, prunes: flags.prune };
+    const asInFile = { folder, entries, prunes: flags.prune };
+    const query = hasProperties ? await intoStoredKeys(reader(ctl, client), asInFile) : asInFile;
     const overlaps = flags.force ? [] : await findOverlaps(reader(ctl, client), query);
     if (overlaps.length > 0) throw new Exit(EXIT.invalidInput, refusalOfImport(overlaps));
     const store = flags["in-parts"] ? importInParts : importAtOnce;

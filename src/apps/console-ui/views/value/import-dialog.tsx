@@ -203,7 +203,8 @@ async function previewFile(
   } catch (error) {
     const tooCostly = tooCostlyOf(error);
     const list = (await import("./costly/large-files.ts")).entryListOf(file, tooCostly);
-    const preview = await ask({ params: { ...params, format: "entries" }, body: list.body });
+    const parsed = { format: "entries", "has-properties": list.hasProperties };
+    const preview = await ask({ params: { ...params, ...parsed }, body: list.body });
     return { ...preview, warnings: [...list.warnings, ...preview.warnings] };
   }
 }

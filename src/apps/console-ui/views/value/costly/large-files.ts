@@ -24,17 +24,18 @@ interface KeysPage {
 export function entryListOf(
   file: Uint8Array,
   { options, folder }: TooCostly,
-): { body: Uint8Array; warnings: string[] } {
+): { body: Uint8Array; warnings: string[]; hasProperties: boolean } {
   const warnings: string[] = [];
   const target = { options, folder: keyOf(folder) };
-  const entries = readForFolder(file, target, (warning) => warnings.push(warning));
+  const warn = (warning: string) => warnings.push(warning);
+  const { entries, hasProperties = false } = readForFolder(file, target, warn);
   const parts = entries.flatMap(({ name, value }) => {
     const head = new DataView(new ArrayBuffer(8));
     head.setUint32(0, name.length, true);
     head.setUint32(4, value.length, true);
     return [new Uint8Array(head.buffer), name, value];
   });
-  return { body: concatBytes(parts), warnings };
+  return { body: concatBytes(parts), warnings, hasProperties };
 }
 
 /** Does what `GET /api/export` does, with the keys read in pages. */
