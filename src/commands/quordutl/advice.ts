@@ -67,7 +67,7 @@ const ERRORS: readonly (readonly [RegExp, Advice])[] = [
     /^expected sha256|^snapshot is not whole/,
     [
       "This snapshot has changed since it was saved. Copy it again, or use another one.",
-      'If you have no other, "quordutl snapshot restore --skip-hash-check" accepts it as it is.',
+      'If you have no other, "quordutl snapshot restore --skip-hash-check --accept-damage" accepts it as it is.',
     ],
   ],
   [/^invalid database/, ["This file is not a snapshot, or it is damaged.", SNAPSHOT]],

@@ -1,9 +1,16 @@
 /** Reads a snapshot, and checks the SHA-256 at its end. */
 import { createHash } from "node:crypto";
-import { type FileHandle, open } from "node:fs/promises";
+import { open } from "node:fs/promises";
 import { SHA256_BYTES, spareMemory } from "../../common/base/index.ts";
 import { EXIT, Exit } from "../../common/command-line/index.ts";
 import { readBlocks } from "../../common/files/index.ts";
+
+interface Reading {
+  readonly bytes: number;
+  readonly isChecked: boolean;
+  /** Appended to the error for a wrong digest. */
+  readonly advice?: string;
+}
 
 /**
  * Reads the first `bytes` of a snapshot, and passes each block to `use`, which must not keep it.
@@ -11,7 +18,7 @@ import { readBlocks } from "../../common/files/index.ts";
  */
 export async function readSnapshot(
   path: string,
-  { bytes, isChecked }: { readonly bytes: number; readonly isChecked: boolean },
+  { bytes, isChecked, advice = "" }: Reading,
   use: (block: Uint8Array) => void | Promise<void>,
 ): Promise<void> {
   await using file = await open(path, "r");
@@ -21,11 +28,10 @@ export async function readSnapshot(
     await use(block);
     spareMemory.give(block);
   }
-  if (isChecked) await compareDigest(file, bytes, hash.digest());
-}
-
-async function compareDigest(file: FileHandle, position: number, digest: Buffer): Promise<void> {
-  const { buffer: expected } = await file.read({ buffer: Buffer.alloc(SHA256_BYTES), position });
-  if (expected.equals(digest)) return;
-  throw new Exit(EXIT.error, `expected sha256 [${expected.join(" ")}], got [${digest.join(" ")}]`);
+  if (!isChecked) return;
+  const { buffer } = await file.read({ buffer: Buffer.alloc(SHA256_BYTES), position: bytes });
+  const digest = hash.digest();
+  if (buffer.equals(digest)) return;
+  const difference = `expected sha256 [${buffer.join(" ")}], got [${digest.join(" ")}]`;
+  throw new Exit(EXIT.error, difference + advice);
 }

@@ -116,7 +116,9 @@ export function warnOfAlarms(utl: Utl, alarms: readonly api.AlarmMember[]): void
 
 export interface RestoreOptions extends Targets {
   readonly snapshotPath: string;
-  readonly skipHashCheck: boolean;
+  /** Whether the file must end with a digest, and whether a digest that is there must be right. */
+  readonly needsDigest: boolean;
+  readonly checksDigest: boolean;
   readonly acceptsDamage: boolean;
   /**
    * The log whose later entries are applied to the snapshot. Empty for none, and undefined for the
@@ -180,7 +182,7 @@ interface Content {
   readonly hasDigest: boolean;
 }
 
-async function measure({ snapshotPath: path, skipHashCheck }: RestoreOptions): Promise<Content> {
+async function measure({ snapshotPath: path, needsDigest }: RestoreOptions): Promise<Content> {
   const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
     const message = `open ${path}: ${errnoText(error)}`;
     if (error.code === "ENOENT" || error.code === "ENOTDIR") throw new Refusal(message);
@@ -190,7 +192,7 @@ async function measure({ snapshotPath: path, skipHashCheck }: RestoreOptions): P
   const { size } = found;
   if (size < SHA256_BYTES) refuse(`seek ${path}: invalid argument`);
   const hasDigest = endsWithDigest(size);
-  if (!hasDigest && !skipHashCheck) refuse("snapshot missing hash but --skip-hash-check=false");
+  if (!hasDigest && needsDigest) refuse("snapshot missing hash but --skip-hash-check=false");
   // Nothing is left before the digest, and an empty file would be opened as a new database.
   if (size === SHA256_BYTES) refuse("invalid database");
   return { bytes: hasDigest ? size - SHA256_BYTES : size, hasDigest };
@@ -198,7 +200,7 @@ async function measure({ snapshotPath: path, skipHashCheck }: RestoreOptions): P
 
 async function copy(
   utl: Utl,
-  { snapshotPath, skipHashCheck }: RestoreOptions,
+  { snapshotPath, needsDigest, checksDigest }: RestoreOptions,
   { bytes, hasDigest }: Content,
   target: string,
 ): Promise<void> {
@@ -206,8 +208,10 @@ async function copy(
   await using file = await open(target, "wx", 0o600);
   try {
     const writer = new BlockWriter(fileSink(file, target), { syncBytes: SYNC_BYTES });
-    const isChecked = hasDigest && !skipHashCheck;
-    await readSnapshot(snapshotPath, { bytes, isChecked }, async (block) => {
+    const isChecked = hasDigest && checksDigest;
+    // Without --skip-hash-check, the error is etcdutl's.
+    const advice = needsDigest ? "" : "; only --accept-damage takes a file that has changed";
+    await readSnapshot(snapshotPath, { bytes, isChecked, advice }, async (block) => {
       await writer.write(block);
       progress.update(writer.sizeBytes);
     });

@@ -256,6 +256,24 @@ test("a snapshot with a wrong digest is not restored, and its status fails", asy
   assert.match(cut.err, /\nError: snapshot missing hash but --skip-hash-check=false\n$/);
 });
 
+test("--skip-hash-check passes a wrong digest only under etcd's names, and --accept-damage always", async () => {
+  const bytes = await readFile(path);
+  await writeFile(path, bytes.with(-1, bytes.at(-1)! ^ 1));
+  const restoreAs = (called: string, flag: string) => {
+    const target = join(directory, `${called}${flag}`);
+    return runUtl(["snapshot", "restore", path, "--data-dir", target, flag], {
+      QUORD_CALLED: called,
+    });
+  };
+  for (const called of ["quordutl", "quordctl"]) {
+    const { status, err } = await restoreAs(called, "--skip-hash-check");
+    assert.equal(status, 1);
+    assert.match(err, /Error: expected sha256 .*--accept-damage/);
+    assert.equal((await restoreAs(called, "--accept-damage")).status, 0);
+  }
+  assert.equal((await restoreAs("etcdutl", "--skip-hash-check")).status, 0);
+});
+
 test("the status of a snapshot fails if its end is cut off or longer, although its pages are whole", async () => {
   const bytes = await readFile(path);
   for (const changed of [bytes.subarray(0, -1), Buffer.concat([bytes, Buffer.from("\n")])]) {

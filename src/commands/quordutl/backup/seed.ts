@@ -81,8 +81,9 @@ quordutl backup seed backups --name m1 --members-file members --data-dir m1`,
       }
       const download = join(staged.dataDir, "snapshot.db");
       const snapshotPath = await localFile(args[0]!, download, { flags, env: utl.env });
-      const options = { skipHashCheck: false, acceptsDamage: false, bump: "default" } as const;
-      await restoreSnapshot(utl, { ...staged, ...options, snapshotPath, oldWalDir: "" }, founding);
+      const checks = { needsDigest: true, checksDigest: true, acceptsDamage: false };
+      const options = { ...staged, ...checks, snapshotPath, oldWalDir: "" };
+      await restoreSnapshot(utl, { ...options, bump: "default" }, founding);
       await rm(download, { force: true });
       await staged.publish();
       return args[0]!;

@@ -71,9 +71,13 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
     const bumpFlags = { amount: given("bump-revision"), marksCompacted: given("mark-compacted") };
     const bump = bumpOf(bumpFlags, { isCalledEtcd });
     const { dataDir, walDir } = targetsOf(flags);
+    const skipsHashCheck = flags["skip-hash-check"];
+    const acceptsDamage = flags["accept-damage"];
     const checks = {
-      skipHashCheck: flags["skip-hash-check"],
-      acceptsDamage: flags["accept-damage"],
+      needsDigest: !skipsHashCheck,
+      // Scripts pass --skip-hash-check for every file, so that flag does not say that one is damaged.
+      checksDigest: !acceptsDamage && !(isCalledEtcd && skipsHashCheck),
+      acceptsDamage,
     };
     const oldWalDir = isCalledEtcd ? flags["replay-wal"] : given("replay-wal");
     if (oldWalDir && !(await walExists(nodeFileIo, oldWalDir).catch(exitOnFileError))) {
