@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { copyFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { nodeFileIo, readWal } from "../../storage/disk/index.ts";
@@ -26,21 +27,78 @@ async function restore(file: string, flags: string[] = [], called = "quordutl") 
   return { dir, revision, clusterId, err };
 }
 
-test("members that are restored at different times get one bumped revision and one id", async (t) => {
-  const a = await restore(SNAPSHOT, ofTwo("a"));
-  const nextWeek = Date.now() + 7 * 86_400_000;
-  t.mock.method(Date, "now", () => nextWeek);
-  const b = await restore(SNAPSHOT, ofTwo("b"), "quordctl");
-  assert.deepEqual([a.revision, b.revision, a.clusterId], [2e9, 2e9, b.clusterId]);
-  assert.equal((await restore(databasePath(a.dir), ofTwo("a"))).revision, 3e9);
+/** The revision that a refused restore of the member `a` offers, and the reason. */
+async function refusal(file: string, ...flags: string[]) {
+  const dir = join(freshDir(), "new");
+  const argv = ["snapshot", "restore", file, "--skip-hash-check", `--data-dir=${dir}`];
+  const { status, err } = await runUtl([...argv, ...ofTwo("a"), ...flags]);
+  assert.deepEqual([status, readdirSync(dir)], [1, [".restoring"]], "no member starts empty");
+  const [, why, flag, revision] = /yet: (.*); .* (--new-revision=(\d+))\n$/.exec(err)!;
+  return { why: why!, flag: flag!, revision: Number(revision) };
+}
+
+/** The database files of one store, of which the second has a later write. */
+async function twoStates(): Promise<string[]> {
+  const dir = freshDir();
+  const files: string[] = [];
+  for (const day of ["monday", "tuesday"]) {
+    const member = await startMember("quord", { dir });
+    await fetch(`http://${member.endpoint}/v1/keys/day`, { method: "PUT", body: day });
+    await member.stop();
+    files.push(join(freshDir(), `${day}.db`));
+    copyFileSync(databasePath(dir), files.at(-1)!);
+  }
+  return files;
+}
+
+const [MONDAY, TUESDAY] = (await twoStates()) as [string, string];
+
+test("members that take the offered revision at different times get it, and one id", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  const { flag, revision } = await refusal(SNAPSHOT);
+  const a = await restore(SNAPSHOT, [...ofTwo("a"), flag]);
+  t.mock.timers.tick(23 * 3_600_000);
+  const b = await restore(SNAPSHOT, [...ofTwo("b"), flag], "quordctl");
+  assert.deepEqual([a.revision, b.revision, a.clusterId], [revision, revision, b.clusterId]);
+  assert.ok((await refusal(databasePath(a.dir))).revision >= revision + 1e9);
+});
+
+test("a restore begins above all that the one before can have written, from whichever file", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  let reached = 0;
+  for (const file of [MONDAY, TUESDAY, MONDAY, SNAPSHOT, SNAPSHOT, TUESDAY]) {
+    for (const begin of [refusal, restore]) {
+      const { revision } = await begin(file);
+      assert.ok(revision > reached, `${revision} is not above ${reached}`);
+      t.mock.timers.tick(1000);
+      reached = revision + 150_000;
+    }
+  }
+});
+
+test("a revision that was offered for an earlier restore is refused, with a higher one", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  const first = await refusal(SNAPSHOT);
+  const other = join(import.meta.dirname, "../../../test/data/old-store.db");
+  t.mock.timers.tick(60_000);
+  const refusals = [
+    await refusal(other, first.flag),
+    await refusal(SNAPSHOT, first.flag, "--initial-cluster-token=second"),
+  ];
+  for (const { why } of refusals) assert.match(why, /for another snapshot, token or list/);
+  t.mock.timers.tick(24 * 3_600_000);
+  const late = await refusal(SNAPSHOT, first.flag);
+  assert.match(late.why, /over a day old/);
+  for (const { revision } of [...refusals, late]) assert.ok(revision > first.revision + 1e7);
 });
 
 test("members with different bumps get different cluster ids, and one without gets etcd's", async () => {
-  const bumps = [[], ["--bump-revision=0"], ["--bump-revision=5"], ["--bump-revision=6"]];
-  const all = await Promise.all(bumps.map((flags) => restore(SNAPSHOT, [...ofTwo("a"), ...flags])));
+  const offer = await refusal(SNAPSHOT);
+  const bumps = [offer.flag, "--bump-revision=0", "--bump-revision=5", "--bump-revision=6"];
+  const all = await Promise.all(bumps.map((flag) => restore(SNAPSHOT, [...ofTwo("a"), flag])));
   assert.deepEqual(
     all.map(({ revision }) => revision),
-    [2e9, 145, 150, 151],
+    [offer.revision, 145, 150, 151],
   );
   assert.equal(new Set(all.map(({ clusterId }) => clusterId)).size, bumps.length);
   for (const name of ["etcdutl", "etcdctl"]) {
@@ -67,16 +125,12 @@ test("under etcd's name, a bump of several members says that etcd's tool cannot 
 });
 
 test("a second restore of a lone member begins above all that the first can have written", async (t) => {
-  const member = await startMember("quord", { dir: freshDir() });
-  await fetch(`http://${member.endpoint}/v1/keys/k`, { method: "PUT", body: "v" });
-  await member.stop();
   let nowMs = Date.now();
   t.mock.method(Date, "now", () => nowMs);
-  for (const file of [SNAPSHOT, databasePath(member.dir)]) {
+  for (const file of [SNAPSHOT, MONDAY]) {
     const first = await restore(file);
     nowMs += 60_000;
     assert.equal((await restore(file)).revision, first.revision + 60 * 200_000);
-    if (file !== SNAPSHOT) assert.ok(first.revision < 3e9, "the age counts from the last write");
     const jump = (await restore(databasePath(first.dir))).revision - first.revision;
     assert.ok(jump >= 1e9 && jump < 3e9, `a restored store is bumped by ${jump}`);
   }

@@ -2,29 +2,43 @@
 import { EXIT, Exit } from "../../common/command-line/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 import { storedRevisionOf } from "../../storage/mvcc/index.ts";
+import { storedIndexOf } from "../../state/apply/index.ts";
 import { storedTimeOf } from "../../state/times/index.ts";
-import { type Founding, latestRevision, restoredRevision } from "../../server/restore/index.ts";
-
-/** An amount to add to the latest revision, where 0 keeps the history; or the default rule. */
-export type Bump = number | "default";
+import { clusterId } from "../../state/member-ids/index.ts";
+import { type Founding, latestRevision, revisionByClock } from "../../server/restore/index.ts";
 
 /**
- * A snapshot without a time, such as one of etcd, counts as made at this time. Any fixed time in
- * the past makes a later restore begin higher. The file's own time would change with each copy.
+ * An amount to add to the latest revision, where 0 keeps the history; the default rule; or the
+ * revision that an earlier run has offered.
  */
-const UNKNOWN_TIME_MS = Date.UTC(2026, 0, 1);
+export type Bump = number | "default" | { readonly offered: number };
 
-/** The two flags; each is undefined if it is not given. */
+/** An offered revision ends with four digits that depend on the state and on the new cluster. */
+const CHECK_MODULUS = 10_000;
+/** An offer is for the members of one restore. After this time, it is taken for an earlier one's. */
+const OFFER_MS = 24 * 3_600_000;
+
+/** The flags; each is undefined if it is not given. */
 interface BumpFlags {
   readonly amount: number | undefined;
+  readonly offered: number | undefined;
   readonly marksCompacted: boolean | undefined;
 }
 
-/** Under etcd's names, only both flags together bump. Throws `Exit` if they contradict each other. */
+/**
+ * Under etcd's names, an amount bumps only together with `--mark-compacted`. Throws `Exit` if the
+ * flags contradict each other.
+ */
 export function bumpOf(
-  { amount, marksCompacted }: BumpFlags,
+  { amount, offered, marksCompacted }: BumpFlags,
   { isCalledEtcd }: { readonly isCalledEtcd: boolean },
 ): Bump {
+  if (offered !== undefined) {
+    if (amount !== undefined)
+      throw new Exit(EXIT.badArgs, "give either --new-revision or --bump-revision");
+    if (marksCompacted === false) throw new Exit(EXIT.badArgs, MARK_MISMATCH);
+    return { offered };
+  }
   const bump = amount ?? (isCalledEtcd ? 0 : "default");
   const isBumped = bump !== 0;
   if (isBumped === (marksCompacted ?? (isBumped && !isCalledEtcd))) return bump;
@@ -37,23 +51,40 @@ export const MARK_MISMATCH =
 
 /**
  * The first revision of the new cluster, and the time of its state. Undefined if the revisions
- * stay. Throws PageMiss.
+ * stay. Throws PageMiss, and `Exit` with an offer if several members lack a valid one.
  *
- * Only the clock can tell a second restore of a snapshot from the first. But several members are
- * restored at different times, and need the same result, so only a cluster of one asks the clock.
+ * Only the clock can tell a second restore from the first. But several members are restored at
+ * different times, cannot ask each other, and need the same result. So one run reads the clock and
+ * offers a revision, which the user gives to all members. The check digits refuse an offer that has
+ * stayed in a command line for another snapshot, where it would use the same revisions again.
  */
 export function firstRevisionOf(
   db: Db,
   bump: Bump,
-  { members }: Founding,
+  founding: Founding,
   nowMs: number,
 ): { readonly revision: number; readonly timeMs: number } | undefined {
   if (bump === 0) return undefined;
-  const stored = storedRevisionOf(db);
-  const timeMs = storedTimeOf(db, stored);
-  if (bump !== "default") return { revision: latestRevision(db.bucket("key")) + bump, timeMs };
-  if (members.length > 1) return { revision: restoredRevision(stored, 0), timeMs };
-  const revision = restoredRevision(stored, nowMs - (timeMs || UNKNOWN_TIME_MS));
-  // With a time, a snapshot of the new cluster does not count from `UNKNOWN_TIME_MS` again.
-  return { revision, timeMs: timeMs || nowMs };
+  const revision = storedRevisionOf(db);
+  const timeMs = storedTimeOf(db, revision);
+  if (typeof bump === "number")
+    return { revision: latestRevision(db.bucket("key")) + bump, timeMs };
+  const byClock = revisionByClock({ revision, timeMs }, nowMs);
+  // With a time, the next restore of the new cluster does not jump as far again.
+  if (bump === "default" && founding.members.length === 1)
+    return { revision: byClock, timeMs: timeMs || nowMs };
+  const subject = clusterId([founding.clusterId, BigInt(storedIndexOf(db)), BigInt(revision)]);
+  const check = Number(subject % BigInt(CHECK_MODULUS));
+  const offer = Math.ceil(byClock / CHECK_MODULUS) * CHECK_MODULUS + check;
+  if (bump === "default") refuse("all members must bump the revision alike", offer);
+  if (bump.offered % CHECK_MODULUS !== check)
+    refuse("this --new-revision is for another snapshot, token or list of members", offer);
+  if (bump.offered < revisionByClock({ revision, timeMs }, nowMs - OFFER_MS))
+    refuse("this --new-revision is over a day old, so clients may have seen it", offer);
+  return { revision: bump.offered, timeMs };
+}
+
+function refuse(why: string, offer: number): never {
+  const advice = `run the command for every member, with the same --new-revision=${offer}`;
+  throw new Exit(EXIT.error, `nothing is restored yet: ${why}; ${advice}`);
 }

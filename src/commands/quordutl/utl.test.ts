@@ -180,11 +180,11 @@ test("an interrupted restore lets no member start, until the same command succee
   };
   // The first rename names the log's segment, when the database is written already.
   t.mock.method(nodeFileIo, "rename", copyThenRename, { times: 1 });
-  await restoreInto("interrupted", ...CLUSTER);
+  await restoreInto("interrupted");
   const start = (): Promise<unknown> => prepareDataDir({ dataDir: left, walDir: "", warn() {} });
   await assert.rejects(start(), /restore into .*left is not finished/);
   assert.deepEqual(await readdir(left), [".restoring"]);
-  const restore = ["snapshot", "restore", path, "--data-dir", left, ...CLUSTER];
+  const restore = ["snapshot", "restore", path, "--data-dir", left];
   const full = systemError("ENOSPC", "rename", left);
   t.mock.method(nodeFileIo, "rename", () => Promise.reject(full), { times: 1 });
   assert.match((await runUtl(restore)).err, /no space left/);
@@ -213,8 +213,8 @@ test("a restore does not empty a directory to which its temporary folder links",
 test("the log may be restored beside, within or around the data directory", async () => {
   for (const [at, wal] of ["wal", "data/wal", "data", "."].entries()) {
     const walDir = join(directory, `layout-${at}`, wal);
-    const dataDir = await restoreInto(`layout-${at}/data`, "--wal-dir", walDir, ...CLUSTER);
-    assert.equal((await readWal(nodeFileIo, walDir)).lastIndex, 2);
+    const dataDir = await restoreInto(`layout-${at}/data`, "--wal-dir", walDir);
+    assert.equal((await readWal(nodeFileIo, walDir)).lastIndex, 1);
     assert.deepEqual(await readdir(join(dataDir, "member")), ["snap"]);
   }
 });
@@ -285,7 +285,7 @@ test("the status of a snapshot fails if its end is cut off or longer, although i
 });
 
 test("defragmenting keeps the contents and removes free pages", async () => {
-  const dataDir = await restoreInto("defragmented", ...CLUSTER);
+  const dataDir = await restoreInto("defragmented");
   const db = join(dataDir, "member/snap/db");
   const before = (await runUtl(["hashkv", db])).out;
   const sizeBefore = (await readFile(db)).length;
@@ -297,7 +297,7 @@ test("defragmenting keeps the contents and removes free pages", async () => {
 });
 
 test("defragmenting keeps all of a database that takes several commits to copy", async () => {
-  const dataDir = await restoreInto("many keys", ...CLUSTER);
+  const dataDir = await restoreInto("many keys");
   const keys = Array.from({ length: 10_500 }, (_, i) => String(100_000 + i));
   const source = await PageFile.open(join(dataDir, "member/snap/db"));
   const db = await source.openDb();

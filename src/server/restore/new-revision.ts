@@ -26,3 +26,21 @@ export function revisionAbove(revision: number, ageMs: number, bump = BUMP_DEFAU
 export function restoredRevision(revision: number, ageMs: number, bump = BUMP_DEFAULT): number {
   return revisionAbove(Math.ceil(revision / bump) * bump, ageMs, bump);
 }
+
+/** Any fixed time in the past would do. This one leaves revisions for over a thousand years. */
+const CLOCK_START_MS = Date.UTC(2026, 0, 1);
+
+/**
+ * `restoredRevision` for a state of the time `timeMs`, or of an unknown time if that is 0. It is at
+ * least what a new store of `CLOCK_START_MS` would get. That bound does not depend on the state,
+ * and grows faster than any cluster writes. So a restore begins above all that an earlier restore
+ * has reached, from whichever state. The exception is an earlier restore that began above the
+ * bound, because its state had a revision near the bound: one from the first hours after a restore.
+ */
+export function revisionByClock(
+  { revision, timeMs }: { readonly revision: number; readonly timeMs: number },
+  nowMs: number,
+): number {
+  const ofState = restoredRevision(revision, nowMs - (timeMs || CLOCK_START_MS));
+  return Math.max(ofState, restoredRevision(1, nowMs - CLOCK_START_MS));
+}

@@ -54,7 +54,7 @@ export class SecureMember {
   async restore(snapshot: string, peers: string): Promise<void> {
     rmSync(this.#dir, { recursive: true });
     const own = [`--name=${this.name}`, `--initial-advertise-peer-urls=${this.peerUrl}`];
-    const flags = [...own, `--data-dir=${this.#dir}`, peers];
+    const flags = [...own, `--data-dir=${this.#dir}`, peers, "--bump-revision=2000000000"];
     await outputOf(utlProgram("quord"), ["snapshot", "restore", snapshot, ...flags]);
   }
 }
@@ -135,7 +135,7 @@ export class SecureCluster {
     await outputOf(ctlProgram("quord"), [...flags, "--dial-timeout=1m", "snapshot", "save", file]);
   }
 
-  /** Starts all members again from a snapshot, with the same ids, and its revisions. */
+  /** Starts all members again from a snapshot, with the same member ids, and a bumped revision. */
   async restore(snapshot: string): Promise<void> {
     await this.killAll();
     for (const member of this.members) await member.restore(snapshot, this.#peersFlag());

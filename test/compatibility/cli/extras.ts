@@ -15,7 +15,7 @@ export const EXTRAS: Readonly<Record<Tool, Readonly<Record<string, string>>>> = 
   },
   utl: {
     "": "backup certs takeover verify",
-    "snapshot restore": "--accept-damage --members-file --replay-wal",
+    "snapshot restore": "--accept-damage --members-file --new-revision --replay-wal",
   },
 };
 

@@ -18,6 +18,7 @@ import {
   type Shell,
   type Steps,
   typeStep,
+  withOfferedRevision,
 } from "./site.ts";
 
 const cluster = guideCommands("docs/guides/cluster.md");
@@ -217,7 +218,11 @@ const STEPS: Steps = {
       quordctl put /app/colour lost`);
     await follow("m1", SNAPSHOT.status);
     await followOnAll(SNAPSHOT.stop);
-    await restore(SNAPSHOT);
+    const offered = await withOfferedRevision(
+      (script) => inRecovery("m1", script),
+      SNAPSHOT.restore,
+    );
+    await restore({ ...SNAPSHOT, restore: offered });
     await finishRestore("green");
   },
 

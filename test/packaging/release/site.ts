@@ -91,6 +91,17 @@ export async function typeStep(
   assertShown(Buffer.from(bytes, "latin1").toString(), output);
 }
 
+/** The step of `snapshot restore`, with the revision that `type` gets from a run without one. */
+export async function withOfferedRevision(
+  type: (script: string) => Promise<string>,
+  step: GuideStep,
+): Promise<GuideStep> {
+  const flag = /--new-revision=\d+/;
+  const refusal = await type(`exec 2>&1\n${step.command.replace(flag, "")}\ntrue`);
+  assert.match(refusal, flag);
+  return { ...step, command: step.command.replace(flag, flag.exec(refusal)![0]) };
+}
+
 /** Gives a member the settings that `replaceMember` has printed. */
 export const APPEND_PRINTED = "grep -o 'ETCD_.*' /mnt/printed >> /etc/default/quord";
 

@@ -100,6 +100,9 @@ async function restoreBy(kind: Kind, node: ClusterNode, cluster: Cluster, flags:
   ]);
 }
 
+/** Raises the revision of `SNAPSHOT` to 2,000,000,000. */
+const BUMP = `--bump-revision=${2e9 - 145}`;
+
 /** Three members, of which etcdutl restores the first, and quordutl the others. */
 async function restoredApart(...flags: string[]): Promise<Cluster> {
   const cluster = await Cluster.start({ programs: ["quord", "quord", "quord"] });
@@ -114,14 +117,14 @@ test(
   "bumped members refuse one of etcdutl and say why, and a new etcd joins",
   WITH_ETCD,
   async (t) => {
-    const cluster = await restoredApart();
+    const cluster = await restoredApart(BUMP);
     t.after(() => cluster.stop());
     const [unbumped, bumped] = cluster.nodes as [ClusterNode, ClusterNode];
     await bumped.serving();
     assert.equal(await put(bumped, "new"), 2_000_000_001n);
     while (!/different files, flags or bumps.*one program/.test(unbumped.log)) await sleep(50);
     assert.equal((await unbumped.status())?.leader ?? 0n, 0n);
-    await restoreBy("quord", unbumped, cluster);
+    await restoreBy("quord", unbumped, cluster, [BUMP]);
     unbumped.start("quord");
     await unbumped.serving();
     assert.deepEqual(await get(await cluster.add("etcd", { name: "m4" })), ["new", 2_000_000_001n]);

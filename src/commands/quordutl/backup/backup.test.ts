@@ -317,7 +317,7 @@ test("a second restore begins above the first, also from a copy without its reco
 });
 
 test("members share a revision, and a higher one when they are restored again", async (t) => {
-  const { restored, recorder } = await setUp(t);
+  const { restored } = await setUp(t);
   const member = (m: number, ...args: string[]) => restored(...memberFlags(m), ...args);
   const all = [await member(1), await member(2), await member(2), await member(1)];
   assert.deepEqual(
@@ -326,10 +326,27 @@ test("members share a revision, and a higher one when they are restored again", 
   );
   assert.equal(all[2].clusterId, all[3].clusterId);
   assert.equal((await member(1, "--new-revision=2000000000")).clusterId, all[0].clusterId);
+});
+
+test("members whose backup is read-only are told a revision, and a higher one the next time", async (t) => {
+  const { restored, restore, recorder, target } = await setUp(t);
+  t.mock.timers.enable({ apis: ["Date"], now: START_MS + 60_000 });
   t.mock.method(Object.getPrototypeOf(recorder.archive.store), "put", () =>
     Promise.reject(new StoreError("refused", "read only")),
   );
-  assert.match((await member(1)).err, /no record of this restore \(read only\).*--new-revision/);
+  const offer = async (): Promise<number> => {
+    rmSync(target, { recursive: true, force: true });
+    const { status, err } = await restore(...memberFlags(1));
+    assert.deepEqual([status, readdirSync(target)], [1, [".restoring"]]);
+    return Number(/takes no record .*read only.* --new-revision=(\d+)\n$/.exec(err)![1]);
+  };
+  const first = await offer();
+  const member = (m: number) => restored(...memberFlags(m), `--new-revision=${first}`);
+  const [one, two] = [await member(1), await member(2)];
+  assert.deepEqual([one.newRevision, one.clusterId], [first, two.clusterId]);
+  assert.match(one.err, /no record of this restore \(read only\).*--new-revision/);
+  t.mock.timers.tick(10_000);
+  assert.equal(await offer(), first + 2_000_000);
 });
 
 test("members share a revision although another restore came between them", async (t) => {

@@ -5,7 +5,7 @@
  * revision.
  */
 import type { Catalog } from "../../../storage/archive/index.ts";
-import { restoredRevision } from "../../../server/restore/index.ts";
+import { restoredRevision, revisionByClock } from "../../../server/restore/index.ts";
 
 export interface RevisionOptions {
   /** The value of `--bump-revision`; always above 0. */
@@ -22,7 +22,7 @@ export interface RevisionOptions {
   readonly isAlone: boolean;
   /**
    * The current time. Undefined if the clock must not affect the revision, as when other members
-   * are restored at other times and need the same result.
+   * are restored at other times and need the same result. With a time, `bump` is the default one.
    */
   readonly nowMs: number | undefined;
 }
@@ -52,21 +52,20 @@ export function newRevisionOf(
     return { revision: shared, warning: shared < recorded ? `${what}; ${how}` : undefined };
   }
   const known = Math.max(query.revision, ...timelines.map(({ lastRevision }) => lastRevision));
-  // An earlier restore may have left no record. The age of the newest snapshot limits how many
-  // revisions such a cluster can have written.
-  const byClock = restoredRevision(known, ageMsOf(timelines, query.nowMs), query.bump);
+  // An earlier restore may have left no record, as that of a snapshot file does not.
+  const { nowMs } = query;
+  const byClock =
+    nowMs === undefined
+      ? restoredRevision(known, 0, query.bump)
+      : revisionByClock({ revision: known, timeMs: newestTimeMs(timelines, nowMs) }, nowMs);
   const revision = Math.max(byClock, restoredRevision(recorded, 0, query.bump));
   if (!isAgain || query.isAlone) return { revision };
   const others = `restore the others again, too, so that all begin at revision ${revision}`;
   return { revision, warning: `this member was restored before, at a lower revision; ${others}` };
 }
 
-/**
- * The age of the newest snapshot whose time is not in the future; 0 if there is none, or without
- * `nowMs`.
- */
-function ageMsOf(timelines: Catalog["timelines"], nowMs: number | undefined): number {
-  if (nowMs === undefined) return 0;
-  const ages = timelines.flatMap(({ snapshots }) => snapshots.map(({ timeMs }) => nowMs - timeMs));
-  return ages.filter((ageMs) => ageMs >= 0).toSorted((a, b) => a - b)[0] ?? 0;
+/** The time of the newest snapshot that is not in the future; `nowMs` if there is none. */
+function newestTimeMs(timelines: Catalog["timelines"], nowMs: number): number {
+  const times = timelines.flatMap(({ snapshots }) => snapshots.map(({ timeMs }) => timeMs));
+  return times.filter((timeMs) => timeMs <= nowMs).toSorted((a, b) => b - a)[0] ?? nowMs;
 }

@@ -11,6 +11,7 @@ import {
   BUMP_DEFAULT,
   foundDatabase,
   type Founding,
+  revisionByClock,
   writeLog,
 } from "../../../server/restore/index.ts";
 import { databasePath, syncPath } from "../database.ts";
@@ -30,10 +31,10 @@ interface RestoreRequest extends MomentQuery, Staged {
   readonly founding: Founding;
   readonly bump: number;
   /**
-   * Whether the clock may raise the revision. That is so if the cluster has one member, and
-   * `--bump-revision` is not given.
+   * What keeps a later restore from using the same revisions: the user's choice of them; without
+   * that, the clock for a cluster of one member, and a record in the destination for several.
    */
-  readonly asksClock: boolean;
+  readonly reliesOn: "user" | "clock" | "record";
   /** From `--new-revision`; 0 without it. */
   readonly fixedRevision: number;
 }
@@ -86,11 +87,12 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
     utl.requireFormat("simple", "json");
     const query = { ...momentQueryOf(flags), bump, fixedRevision };
     const founding = await foundingOf(utl, flags);
-    const asksClock = founding.members.length === 1 && !isGiven(argv, "bump-revision");
+    const byDefault = founding.members.length === 1 ? "clock" : "record";
+    const reliesOn = fixedRevision > 0 || isGiven(argv, "bump-revision") ? "user" : byDefault;
     const targets = targetsOf(flags);
     await checkTargets(targets, { acceptsEmptyWalDir: true });
     const restored = await fillTargets(targets, (staged) => {
-      const request = { ...query, ...staged, founding, asksClock };
+      const request = { ...query, ...staged, founding, reliesOn } as const;
       return withSource(invocation, flags, (source) => restoreBackup(source, request));
     });
     utl.show(viewOf(restored, targets.dataDir));
@@ -101,9 +103,11 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
 export async function restoreBackup(source: Source, request: RestoreRequest): Promise<Restored> {
   const { utl } = source;
   const restored = await restoreInto(source, request);
+  const needsRecord = request.reliesOn === "record";
+  if (needsRecord) await recordOrRefuse(source, request, restored);
   await request.publish();
   if (restored.warning !== undefined) utl.err(`Warning: ${restored.warning}\n`);
-  if (request.bump > 0) await record(source, request, restored);
+  if (!needsRecord && request.bump > 0) await recordIfPossible(source, request, restored);
   warnOfAlarms(utl, restored.alarms);
   return restored;
 }
@@ -112,25 +116,45 @@ function badArgs(message: string): never {
   throw new Exit(EXIT.badArgs, message);
 }
 
-/**
- * Stores a record of this restore in the destination, for later restores to read. If the store
- * refuses it, the restore still succeeds, because the destination may be read-only. A warning is
- * then printed, unless later restores can rely on the clock (`asksClock`).
- */
-async function record(
-  { archive, utl }: Source,
+/** Stores a record of this restore in the destination, for later restores to read. */
+function record(
+  { archive }: Source,
+  { founding }: RestoreRequest,
+  restored: Restored,
+): Promise<unknown> {
+  const ids = { founding: foundingIdOf(founding, restored), member: founding.self.id };
+  return writeRecord(archive, { kind: "restore", revision: restored.newRevision, ...ids });
+}
+
+/** If the store refuses the record, throws `Exit` with a revision that needs none. */
+async function recordOrRefuse(
+  source: Source,
   request: RestoreRequest,
   restored: Restored,
 ): Promise<void> {
-  const { founding, asksClock } = request;
-  const { newRevision: revision } = restored;
-  const ids = { founding: foundingIdOf(founding, restored), member: founding.self.id };
-  await writeRecord(archive, { kind: "restore", revision, ...ids }).catch((error: unknown) => {
+  await record(source, request, restored).catch((error: unknown) => {
+    if (!(error instanceof StoreError)) throw error;
+    const state = { revision: restored.newRevision, timeMs: restored.knownMs };
+    const flag = `--new-revision=${revisionByClock(state, Date.now())}`;
+    const why = `the destination takes no record of the bump (${error.message})`;
+    const advice = `run the command for every member, with the same ${flag}`;
+    throw new Exit(EXIT.error, `nothing is restored yet: ${why}; ${advice}`);
+  });
+}
+
+/** The destination may be read-only. That gets a warning, unless the clock replaces the record. */
+async function recordIfPossible(
+  source: Source,
+  request: RestoreRequest,
+  restored: Restored,
+): Promise<void> {
+  await record(source, request, restored).catch((error: unknown) => {
     // The directory is complete, so a signal only ends the wait for the store.
-    if (!(error instanceof StoreError || archive.signal?.aborted)) throw error;
-    if (asksClock) return;
+    if (!(error instanceof StoreError || source.archive.signal?.aborted)) throw error;
+    if (request.reliesOn === "clock") return;
     const what = `the destination has no record of this restore (${(error as Error).message})`;
-    utl.err(`Warning: ${what}; give a second one a --new-revision far above ${revision}\n`);
+    const advice = `give a second one a --new-revision far above ${restored.newRevision}`;
+    source.utl.err(`Warning: ${what}; ${advice}\n`);
   });
 }
 
@@ -172,7 +196,7 @@ function revisionOf({ catalog }: Source, request: RestoreRequest, moment: Moment
     badArgs(`--new-revision must be above the restored revision, ${revision}`);
   }
   if (bump === 0 || fixedRevision > 0) return { revision: fixedRevision || revision };
-  const nowMs = request.asksClock ? Date.now() : undefined;
+  const nowMs = request.reliesOn === "clock" ? Date.now() : undefined;
   const ids = { founding: foundingIdOf(founding, moment), member: founding.self.id };
   const isAlone = founding.members.length === 1;
   return newRevisionOf(catalog, { bump, revision, nowMs, isAlone, ...ids });

@@ -75,7 +75,7 @@ quordutl backup seed backups --name m1 --members-file members --data-dir m1`,
       for (const name of ["member", ".member.restoring"])
         await rm(join(dataDir, name), { recursive: true, force: true });
       if (!flags.snapshot) {
-        const revision = { bump: BUMP_DEFAULT, asksClock: true, fixedRevision: 0 };
+        const revision = { bump: BUMP_DEFAULT, reliesOn: "clock", fixedRevision: 0 } as const;
         const request = { ...query, ...staged, ...revision, founding };
         return (await withSource(invocation, flags, (from) => restoreBackup(from, request))).text;
       }

@@ -38,7 +38,8 @@ A server that starts with this directory begins a new cluster with the keys of
 the backup. For a cluster of several members, run the command for each of them:
 always with the same file and the same --initial-cluster, and with the --name
 and the --initial-advertise-peer-urls of that member. With --members-file, the
---name is enough.
+--name is enough. The first run restores nothing, and names the --new-revision
+for all members.
 
 The revision jumps by at least a billion, and all before it is compacted, so
 that clients notice the restore. A member's snap/db gets the later writes from
@@ -61,6 +62,7 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
     "bump-revision": uintFlag(
       "raise the revision by exactly this much; 0 keeps revision and history",
     ),
+    "new-revision": uintFlag("for several members: the revision that the first run has named"),
     "mark-compacted": boolFlag("let watches of older revisions end; a bump always does"),
   },
   run: async ({ args, argv, context: utl }, flags) => {
@@ -68,7 +70,11 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
     const given = <N extends keyof typeof flags>(name: N): (typeof flags)[N] | undefined =>
       flags[name] || isGiven(argv, name) ? flags[name] : undefined;
     const isCalledEtcd = calledName(utl.env, "").startsWith("etcd");
-    const bumpFlags = { amount: given("bump-revision"), marksCompacted: given("mark-compacted") };
+    const bumpFlags = {
+      amount: given("bump-revision"),
+      offered: given("new-revision"),
+      marksCompacted: given("mark-compacted"),
+    };
     const bump = bumpOf(bumpFlags, { isCalledEtcd });
     const { dataDir, walDir } = targetsOf(flags);
     const skipsHashCheck = flags["skip-hash-check"];

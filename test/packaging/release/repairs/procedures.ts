@@ -1,7 +1,7 @@
 /** The parts of damage.md that are the same with and without a members file. */
 import assert from "node:assert/strict";
 import { eventually } from "../../../lib/until.ts";
-import { type Machine, MEMBERS } from "../site.ts";
+import { type Machine, MEMBERS, withOfferedRevision } from "../site.ts";
 import { DISPUTE, DIVERGED, FILES, inProse, LAST } from "./pages.ts";
 import { atFirst, check, follow, followOnEach, on, onEach, put, set, unset } from "./shells.ts";
 import { corrupt, putMark } from "./troubles.ts";
@@ -58,7 +58,7 @@ export async function restoreDamagedFiles(): Promise<void> {
   await on("m3", `${unset("BATCH_INTERVAL")}; ${corrupt("wal/*.wal")}`);
   await follow("m3", FILES.copy);
   await followOnEach(MEMBERS, FILES.stop);
-  await followOnEach(MEMBERS, FILES.restore);
+  await followOnEach(MEMBERS, await withOfferedRevision(atFirst, FILES.restore));
   await followOnEach(MEMBERS, FILES.start);
   await check(FILES.check);
 }
