@@ -132,6 +132,26 @@ test("a TLS key in the wrong place of the configuration file is refused", async 
   await checkBeside("client-cert-auth: false\ncert-file:", []);
 });
 
+test("the refusal of a setting names a key that makes the setting count", async () => {
+  const cipher = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
+  for (const [flag, value, yaml = value, file = "name: a"] of [
+    ["client-crl-file", "list"],
+    ["peer-crl-file", "list"],
+    ["peer-key-file", "key"],
+    ["client-cert-auth", "true"],
+    ["peer-cert-allowed-cn", "a", "[a]"],
+    ["client-cert-allowed-hostname", "a", "[a]"],
+    ["tls-min-version", "TLS1.3"],
+    ["cipher-suites", cipher, `[${cipher}]`, `peer-transport-security: {cipher-suites: [a]}`],
+  ]) {
+    const flags = [`--${flag}=${value}`];
+    const refused = checkBeside(file, file === "name: a" ? flags : []);
+    const { message } = await refused.then(assert.fail, (error) => error);
+    const [, key, group] = /; set (\S+) (?:under (\S+)|at the top)/.exec(message)!;
+    await checkBeside(group ? `${group}: {${key}: ${yaml}}` : `${key}: ${yaml}`, flags);
+  }
+});
+
 test("a misplaced demand for peers' certificates is allowed if an authority implies it", async () => {
   const file = "peer-transport-security: {peer-client-cert-auth: true, trusted-ca-file: a}";
   await checkBeside(file, ["--peer-client-cert-auth"]);

@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { TlsSettings } from "../../wire/tls/index.ts";
 import type { Config } from "./config.ts";
 import type { FileFlags } from "./file/config-file.ts";
+import { keysOf } from "./file/config-file-fields.ts";
 import { FLAGS, type FlagName, variableOf } from "./flag-table.ts";
 import { valueProblem } from "./flag-values.ts";
 import { type Environment, FlagError, type ParsedFlags } from "./flags.ts";
@@ -156,8 +157,7 @@ export function checkOverridden(line: ParsedFlags, env: Environment, file: FileF
     if (key === undefined || isInFile) continue;
     throw new FlagError(
       `the key ${key} does not count in that place of the configuration file, or in that spelling; ` +
-        "put TLS settings under client-transport-security or peer-transport-security, " +
-        "without the prefix peer-, and other settings at the top, as in data-dir",
+        whereToSet(name),
     );
   }
 }
@@ -185,6 +185,14 @@ function isLost(name: FlagName, { asked, used }: { asked: Settings; used: Settin
 
 /** A member may already have data where the file says, and would not find it after a change. */
 function wayOut(name: FlagName, used: Settings): string {
-  if (name !== "data-dir") return "; move the setting into the file, or drop it";
+  if (name !== "data-dir") return `; ${whereToSet(name)}`;
   return `, so the data would be in ${resolve(used.dataDir)}; drop it, and set data-dir in the file`;
+}
+
+/** The key of a flag can have another name: that of `--peer-crl-file` is `CRLFile`. */
+function whereToSet(name: FlagName): string {
+  const keys = keysOf(name);
+  if (keys === undefined) return "the file has no such setting, so drop it, or use only flags";
+  const place = keys.length === 1 ? "at the top of the file" : `under ${keys[0]} in the file`;
+  return `set ${keys.at(-1)} ${place}, or drop the setting`;
 }

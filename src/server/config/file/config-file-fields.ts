@@ -28,6 +28,16 @@ export function findField(group: Group, key: string): Field | undefined {
   return undefined;
 }
 
+/** The keys that lead to a flag's value, such as `["PeerTLSInfo", "CRLFile"]`, if the file has any. */
+export function keysOf(flag: string, within: Group = TOP): string[] | undefined {
+  for (const [key, field] of within.fields) {
+    if (field.kind === "value" && field.flag === flag) return [key];
+    const inner = field.kind === "group" ? keysOf(flag, field.group) : undefined;
+    if (inner !== undefined) return [key, ...inner];
+  }
+  return undefined;
+}
+
 /** Flags without a key of the same name at the top of the file. */
 const NOT_IN_FILE =
   /^(config-file|version|discovery-(?!srv|proxy).*|raft-.*-timeout|socket-.*|(peer-|client-)?(cert|key|crl)-file|(peer-)?client-.*|(trusted-)?ca-file|(peer-)?auto-tls|peer-.*)$/;
