@@ -18,7 +18,7 @@ const REQUEST_TIMEOUT_MS = 0;
 const IDLE_MS_MAX = 24 * 3_600_000;
 const DRAIN_MS = 500;
 const HEAD_BYTES_MAX = 1024 * 1024;
-const NO_PAGES = "this origin or host is not allowed: see --cors and --host-whitelist";
+const NO_PAGES = "this origin or host is not allowed: see --cors";
 
 type Handler = (
   transport: Transport,

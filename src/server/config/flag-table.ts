@@ -360,11 +360,7 @@ const HTTP = {
     "",
     "the only hosts by which HTTP clients may call; * is all, even after DNS rebinding",
   ),
-  "loopback-pages": flag(
-    "bool",
-    false,
-    "also serve web pages on loopback, and check the host of every request (quord's own)",
-  ),
+  "loopback-pages": flag("bool", false, "also serve web pages on loopback (quord's own)"),
   "enable-pprof": flag("bool", false, "serve profiles of this process under /debug/pprof/"),
 } satisfies Flags;
 

@@ -29,7 +29,7 @@ export function valueProblem(flag: Syntax, text: string): string | undefined {
     case "urls":
       return text === "" ? undefined : urlsProblem(text);
     case "urls or *":
-      return text === "*" ? undefined : urlsProblem(text);
+      return originsProblem(text);
     case "gates":
       return gatesProblem(text);
     case "choice":
@@ -72,6 +72,19 @@ function uint32Problem(text: string): string | undefined {
   } catch (error) {
     return (error as Error).message;
   }
+}
+
+/** What is wrong with a list for `--cors`. Unlike in etcd, an origin needs no port. */
+export function originsProblem(text: string): string | undefined {
+  for (const part of text.split(",")) {
+    if (part.trim() === "*") continue;
+    const url = URL.parse(part);
+    if (url === null || !/^https?:$/.test(url.protocol)) {
+      const problem = urlProblem(part);
+      if (problem !== undefined) return problem;
+    } else if (url.pathname !== "/") return `URL must not contain a path: ${part.trim()}`;
+  }
+  return undefined;
 }
 
 function urlsProblem(text: string): string | undefined {

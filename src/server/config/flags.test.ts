@@ -64,6 +64,11 @@ test("syntax errors end with status 2 and Go's texts", () => {
       'invalid value "http://a:1/x" for flag -listen-client-urls: ' +
         "URL must not contain a path: http://a:1/x",
     ],
+    [
+      "--cors=*,https://a,https://b/x",
+      'invalid value "*,https://a,https://b/x" for flag -cors: ' +
+        "URL must not contain a path: https://b/x",
+    ],
   ];
   for (const [argument, text] of cases) assert.equal(refusal([argument]), `2 usage ${text}`);
 });

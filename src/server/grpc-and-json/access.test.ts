@@ -10,6 +10,7 @@ for (const [url, origin, isAdmitted] of [
   ["http://[::1]:2379", "http://[::1]:2379", true],
   ["http://listed.test:2379", "http://listed.test:2379", true],
   ["https://kv.test:2379", "https://kv.test:2379", true],
+  ["http://listed.test", "https://listed.test", true],
   ["http://rebound.test:2379", "http://rebound.test:2379", false],
   ["http://192.0.2.7:2379", "http://192.0.2.7:8080", false],
   ["https://kv.test", "http://kv.test", false],
@@ -17,70 +18,83 @@ for (const [url, origin, isAdmitted] of [
   test(`under --cors, ${url} ${isAdmitted ? "admits" : "refuses"} the origin ${origin}`, () => {
     const fields: Record<string, string> = { host: new URL(url).host, origin };
     const tls = url.startsWith("https") ? ({} as RequestHead["tls"]) : undefined;
-    assert.equal(access.admitsOrigin({ ...headOf("POST /v3/kv/put", fields), tls }), isAdmitted);
+    assert.equal(access.admitsOrigin({ ...headOf("POST", fields), tls }), isAdmitted);
   });
 }
 
-const CHROME = { "accept-language": "en", "accept-encoding": "gzip, deflate" };
-const SOCKET = { "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==" };
-/** What each caller sends beside its host. */
-const CALLERS = {
-  curl: { "user-agent": "curl/8" },
-  Go: { "user-agent": "Go-http-client/1.1", "accept-encoding": "gzip" },
-  Python: { "user-agent": "python-requests/2", "accept-encoding": "gzip, deflate" },
-  PowerShell: { "user-agent": "Mozilla/5.0 PowerShell/7" },
-  "Node.js 24": { ...CHROME, "accept-language": "*", "sec-fetch-mode": "cors" },
-  "Node.js 26 behind a proxy": { ...CHROME, "accept-language": "*", "user-agent": "node" },
-  Deno: { "accept-language": "*", "accept-encoding": "gzip,br" },
-  "a page": CHROME,
-  "a page that poses as curl": { ...CHROME, "user-agent": "curl/8", "accept-language": "" },
-  "a page that asks for a range": { ...CHROME, range: "bytes=0-", "accept-encoding": "identity" },
-  "a page's WebSocket": { ...SOCKET, pragma: "no-cache", origin: "http://kv.example:2379" },
-  "a WebSocket library": { ...SOCKET, origin: "http://kv.example:2379" },
-  "a named page": { ...CHROME, origin: "https://shop.example" },
-  "a followed link": { ...CHROME, "sec-fetch-site": "cross-site", "sec-fetch-dest": "document" },
-  "a frame": { ...CHROME, "sec-fetch-site": "cross-site", "sec-fetch-dest": "iframe" },
-} as const;
-const [LOCAL, REMOTE] = ["127.0.0.1", "192.0.2.9"];
-
-for (const [caller, peer, host, line, isAdmitted] of [
-  ["a page", LOCAL, "kv.example", "GET /v1/keys", false],
-  ["a page", LOCAL, "kv", "GET /v1/keys", false],
-  ["a page", REMOTE, "kv.example", "GET /v1/keys", false],
-  ["a page that poses as curl", LOCAL, "kv.example", "GET /debug/vars", false],
-  ["a page that poses as curl", "::1", "kv.", "GET /members", false],
-  ["a page that poses as curl", REMOTE, "kv.example", "GET /v1/keys", false],
-  ["a page that asks for a range", LOCAL, "kv.example", "GET /members", false],
-  ["a page's WebSocket", REMOTE, "kv.example", "GET /v3/watch", false],
-  ["a WebSocket library", REMOTE, "kv.example", "GET /v3/watch", true],
-  ["a named page", LOCAL, "kv.example", "GET /v1/watch", true],
-  ["a followed link", LOCAL, "localhost", "GET /metrics", true],
-  ["a followed link", LOCAL, "localhost", "POST /v3/kv/put", false],
-  ["a frame", LOCAL, "localhost", "GET /metrics", false],
-  ["curl", LOCAL, "kv.example", "GET /v1/keys", false],
-  ["curl", REMOTE, "kv.example", "GET /v1/keys", true],
-  ["Go", LOCAL, "kv.example", "GET /members", true],
-  ["Python", LOCAL, "kv.example", "POST /v3/kv/range", true],
-  ["Python", LOCAL, "OWN.example", "GET /v1/keys", true],
-  ["Python", LOCAL, "nginx_upstream", "GET /v1/keys", true],
-  ["Python", "127.0.0.6", "kv.shop.svc.cluster.local", "GET /v1/keys", true],
-  ["Python", "127.0.0.6", "kv.shop", "GET /v1/keys", true],
-  ["Python", LOCAL, "kv.example", "GET /health", true],
-  ["Node.js 24", LOCAL, "kv.example", "GET /version", true],
-  ["Node.js 24", REMOTE, "kv.example", "GET /v1/keys", true],
-  ["Node.js 26 behind a proxy", REMOTE, "kv.example", "POST /v3/kv/range", true],
-  ["Node.js 26 behind a proxy", REMOTE, "kv.example", "GET /v1/keys", false],
-  ["Deno", REMOTE, "kv.example", "GET /v1/keys", true],
-  ["PowerShell", REMOTE, "kv.example", "GET /v1/keys", true],
+for (const [host, isAdmitted] of [
+  ["192.0.2.7", true],
+  ["[::1]", true],
+  ["app.localhost", true],
+  ["quord", true],
+  ["quord.default", true],
+  ["quord.team-a", true],
+  ["quord.shop.svc", true],
+  ["quord.shop.svc.cluster.local.", true],
+  ["host.docker.internal", true],
+  ["nginx_upstream", true],
+  ["OWN.example", true],
+  ["shop.example", true],
+  ["quord.shop", false],
+  ["kv.example", false],
+  ["kv.example.", false],
+  ["kv.example..", false],
+  ["kv.xn--p1ai", false],
+  ["kv.svc.example", false],
+  ["kv.notlocal", false],
+  ["localhost.example", false],
+  ["127.0.0.1.example", false],
 ] as const) {
-  test(`${line} by ${caller} from ${peer} to ${host} is ${isAdmitted ? "served" : "refused"}`, () => {
-    const usual = new Access({ cors: ["https://shop.example:443"], ownHosts: ["own.example"] });
-    const head = { ...headOf(line, { ...CALLERS[caller], host: `${host}:2379` }), peer };
-    assert.equal(usual.admitsHost(head) && usual.admitsOrigin(head), isAdmitted);
+  test(`the host ${host} is ${isAdmitted ? "trusted" : "refused"}, also as its own origin`, () => {
+    const usual = new Access({ cors: ["https://shop.example"], ownHosts: ["own.example"] });
+    for (const authority of [host, `${host}:2379`]) {
+      assert.equal(usual.admitsHost(headOf("GET", { host: authority })), isAdmitted);
+      const socket = headOf("GET", { host: authority, origin: `http://${authority}` });
+      assert.equal(usual.admitsOrigin(socket), isAdmitted);
+    }
   });
 }
 
-function headOf(line: string, fields: Record<string, string>) {
-  const [method = "", rawPath = ""] = line.split(" ");
-  return { method, rawPath, peer: "127.0.0.1", field: (name: string) => fields[name] };
+test("TLS, users and a named origin each make any host safe", () => {
+  const head = headOf("GET", { host: "kv.example" });
+  assert.ok(!access.admitsHost(head));
+  assert.ok(access.admitsHost({ ...head, tls: {} as RequestHead["tls"] }));
+  assert.ok(new Access({ hasUsers: () => true }).admitsHost(head));
+  assert.ok(
+    access.admitsHost(headOf("GET", { host: "kv.example", origin: "https://shop.example" })),
+  );
+});
+
+test("with * for hosts, a rebound page still cannot write", () => {
+  const head = headOf("POST", { host: "kv.example", origin: "http://kv.example" });
+  assert.ok(!new Access({ hostWhitelist: ["*"] }).admitsOrigin(head));
+});
+
+test("another site may link to a page, but neither embed it nor post to it", () => {
+  const admits = (method: string, destination: string) =>
+    access.admitsOrigin(
+      headOf(method, { "sec-fetch-site": "cross-site", "sec-fetch-dest": destination }),
+    );
+  assert.ok(admits("GET", "document"));
+  assert.ok(!admits("GET", "iframe"));
+  assert.ok(!admits("POST", "document"));
+});
+
+for (const [options, advice] of [
+  [{}, "--cors=http://kv.example"],
+  [{ cors: ["https://shop.example:443"] }, "--cors=https://shop.example,http://kv.example"],
+  [{ cors: ["*"] }, "--cors=*,http://kv.example"],
+  [{ hostWhitelist: ["a.example", "::1"] }, "--host-whitelist=a.example,::1,kv.example"],
+] as const) {
+  test(`a refused host is advised ${advice}, which keeps what the flag had`, () => {
+    const head = headOf("GET", { host: "kv.example:2379" });
+    assert.ok(new Access(options).hostRefusalText(head).includes(` ${advice} `));
+    const [flag, list = ""] = advice.split("=");
+    const advised = new Access({ [flag === "--cors" ? "cors" : "hostWhitelist"]: list.split(",") });
+    assert.ok(advised.isWhitelisted(head) && advised.admitsHost(head));
+  });
+}
+
+function headOf(method: string, fields: Record<string, string>) {
+  return { method, field: (name: string) => fields[name] };
 }

@@ -1,78 +1,65 @@
-import { isIP } from "node:net";
 import type { Fields, RequestHead } from "./exchange.ts";
+import { canonicalHost, isLoopback, mayBePublic } from "./host-names.ts";
 
 const METHODS = "POST, GET, OPTIONS, PUT, DELETE";
 const HEADERS = "accept, content-type, authorization";
 const NONE: Fields = {};
 
-/** Names by which a container reaches its machine. No public DNS answers for `.internal`. */
-const CONTAINER_HOSTS = ["host.docker.internal", "host.containers.internal"];
-
-/** Names that no public DNS answers for: those without a dot, and those of local networks. */
-const PRIVATE_NAME = /^[^.]*$|\.(?:internal|local|svc)$/;
-
 /** The longest name in DNS. */
 const HOST_LENGTH_MAX = 253;
 
-type Head = Pick<RequestHead, "method" | "rawPath" | "peer" | "field" | "fieldLine" | "tls">;
+type Head = Pick<RequestHead, "method" | "field" | "tls">;
 
 export interface AccessOptions {
-  /** The origins whose pages may call, or `*` for all. */
+  /** The origins whose pages may call, or `*` for all. Their hosts count as `ownHosts`. */
   readonly cors?: readonly string[];
   /** If it is not empty, the only hosts that `isWhitelisted` allows, or `*` for all. */
   readonly hostWhitelist?: readonly string[];
-  /** Names of this server, beside `localhost` and IP addresses. */
+  /** Names of this server. Only those that public DNS could have need to be here. */
   readonly ownHosts?: readonly string[];
-  /**
-   * Adds the origins on loopback to `cors`, and all known hosts to `hostWhitelist`. Every request
-   * with another host is refused, also that of a program.
-   */
+  /** Adds the origins on loopback to `cors`, and all trusted hosts to `hostWhitelist`. */
   readonly hasLoopbackPages?: boolean;
+  /** Whether a caller needs a password at this moment, which a foreign page does not have. */
+  readonly hasUsers?: () => boolean;
 }
 
 /**
- * Keeps foreign web pages out, and lets programs in. Without options it admits no page.
+ * Keeps foreign web pages out. It judges only what a browser must send and a script cannot change,
+ * so it need not know which client calls. Without options it admits no page.
  *
  * A page has two ways to a server. It can call across origins, and then its browser says so: see
  * `admitsOrigin`. Or its own host name can resolve to the server (DNS rebinding). The browser then
  * still sends `Origin` with each write and each WebSocket, but not with a GET: see `admitsHost`.
  */
 export class Access {
-  /** Undefined if all origins are allowed. */
-  readonly #origins: ReadonlySet<string> | undefined;
+  readonly #origins: ReadonlySet<string>;
   readonly #whitelist: readonly string[];
-  readonly #knownHosts: readonly string[];
+  readonly #ownHosts: ReadonlySet<string>;
   readonly #hasLoopbackPages: boolean;
+  readonly #hasUsers: () => boolean;
 
   constructor(options: AccessOptions = {}) {
-    const { cors = [], hostWhitelist = [], ownHosts = [], hasLoopbackPages = false } = options;
-    const origins = new Set([...cors, ...cors.map(asBrowsersSend)]);
-    this.#origins = origins.has("*") ? undefined : origins;
+    const { cors = [], hostWhitelist = [], ownHosts = [] } = options;
+    const corsHosts = cors.flatMap((origin) => URL.parse(origin)?.hostname ?? []);
+    this.#origins = new Set([...cors, ...cors.map(asBrowsersSend)]);
     this.#whitelist = hostWhitelist;
-    this.#knownHosts = [...hostWhitelist, ...ownHosts, ...CONTAINER_HOSTS];
-    this.#hasLoopbackPages = hasLoopbackPages;
+    this.#ownHosts = new Set([...ownHosts, ...corsHosts, ...hostWhitelist].map(canonicalHost));
+    this.#hasLoopbackPages = options.hasLoopbackPages ?? false;
+    this.#hasUsers = options.hasUsers ?? (() => false);
   }
 
   /** Whether the request passes `--host-whitelist`. As in etcd, only client ports ask this. */
   isWhitelisted(head: Head): boolean {
-    if (this.#whitelist.length === 0 || this.#allowsAnyHost(head)) return true;
-    if (this.#hasLoopbackPages && this.#isKnown(head)) return true;
-    return this.#whitelist.includes(hostOf(head));
+    if (this.#whitelist.length === 0 || head.tls !== undefined) return true;
+    if (this.#hasLoopbackPages && this.#isSafeFromRebinding(head)) return true;
+    return this.#whitelist.includes("*") || this.#whitelist.includes(hostOf(head));
   }
 
-  /**
-   * False if the request may be a page's read after DNS rebinding. Programs reach a server by names
-   * that it does not know, through proxies, `/etc/hosts` and the services of Kubernetes. So an
-   * unknown host alone is refused only where a default server has its keys: on loopback, in `/v1/`.
-   */
+  /** False if the request may be a rebound page's. Ask this wherever a GET can read secrets. */
   admitsHost(head: Head): boolean {
-    if (this.#allowsAnyHost(head) || this.#isKnown(head)) return true;
-    if (this.#hasLoopbackPages) return false;
-    // A page cannot forge its origin, so `admitsOrigin` decides.
-    if (head.field("origin") !== undefined) return true;
-    // A browser sends its origin with every other method.
-    if (["GET", "HEAD"].includes(head.method) && mayBeBrowser(head)) return false;
-    return !(head.rawPath.startsWith("/v1/") && isPublicNameOnLoopback(head));
+    return (
+      this.#whitelist.includes("*") || this.#isNamedIn(head) || this.#isSafeFromRebinding(head)
+    );
   }
 
   /**
@@ -81,42 +68,43 @@ export class Access {
    * (RFC 6455 §10.2).
    */
   admitsOrigin(head: Head): boolean {
-    if (this.#origins === undefined || !isFromPage(head) || isFollowedLink(head)) return true;
-    return this.#isNamedIn(head) || this.#isOwnOrigin(head);
+    if (this.#origins.has("*") || !isFromPage(head) || isFollowedLink(head)) return true;
+    return this.#isNamedIn(head) || (isSameOrigin(head) && this.#isSafeFromRebinding(head));
   }
 
   /** Whether this origin is allowed explicitly. A `*` in the list does not count. */
   namesOrigin(origin: string): boolean {
-    if (this.#origins?.has(origin) === true) return true;
-    return this.#hasLoopbackPages && isLoopback(URL.parse(origin)?.hostname ?? "");
+    if (origin !== "*" && this.#origins.has(origin)) return true;
+    return this.#hasLoopbackPages && isLoopback(canonicalHost(URL.parse(origin)?.hostname ?? ""));
   }
 
   /** The response's CORS fields, by which browsers let a script read it. */
   corsFields(head: Head): Fields {
-    if (this.#origins === undefined) return fieldsFor("*");
+    if (this.#origins.has("*")) return fieldsFor("*");
     return this.#isNamedIn(head) ? fieldsFor(head.field("origin")!) : NONE;
   }
 
-  /** Over TLS the browser has compared the host with the certificate. */
-  #allowsAnyHost(head: Head): boolean {
-    return head.tls !== undefined || this.#whitelist.includes("*");
-  }
-
-  #isKnown(head: Head): boolean {
-    return hasKnownHost(head, this.#knownHosts) || isLoopback(hostOf(head).toLowerCase());
-  }
-
   /**
-   * WebSocket libraries, such as Python's websocket-client, send the URL that they call as their
-   * origin. A foreign page gets that origin only by DNS rebinding. Its browser then sends
-   * `Pragma: no-cache`, as the Fetch standard demands, and a script cannot change that handshake.
+   * Why the host is refused, with a flag that admits it and all who are admitted already. A new
+   * `--host-whitelist` would shut out every host that it lacks, such as the address of a probe.
    */
-  #isOwnOrigin(head: Head): boolean {
-    const scheme = head.tls === undefined ? "http" : "https";
-    if (head.field("origin") !== `${scheme}://${head.field("host")}`) return false;
-    if (head.tls !== undefined || this.#isKnown(head)) return true;
-    const isLibrary = has(head, "sec-websocket-key") && !has(head, "pragma");
-    return isLibrary && !isPublicNameOnLoopback(head);
+  hostRefusalText(head: Head): string {
+    const host = hostOf(head).slice(0, HOST_LENGTH_MAX);
+    const origins = new Set([...this.#origins, `http://${host}`].map(asBrowsersSend));
+    const flag = this.isWhitelisted(head)
+      ? `--cors=${[...origins].join(",")}`
+      : `--host-whitelist=${[...this.#whitelist, host].join(",")}`;
+    return (
+      `the host ${JSON.stringify(host)} is not allowed, as a guard against DNS rebinding. If that ` +
+      `name is yours, start a member with ${flag} or add the name to http.hosts of an agent`
+    );
+  }
+
+  /** Over TLS the browser has compared the host with the certificate. */
+  #isSafeFromRebinding(head: Head): boolean {
+    if (head.tls !== undefined || this.#hasUsers()) return true;
+    const host = canonicalHost(hostOf(head));
+    return this.#ownHosts.has(host) || !mayBePublic(host);
   }
 
   #isNamedIn(head: Head): boolean {
@@ -132,16 +120,6 @@ export function isFromPage(head: Pick<Head, "field">): boolean {
   return head.field("origin") !== undefined || (site !== "none" && site !== "same-origin");
 }
 
-/**
- * Whether the request's host is an IP address, `localhost` or one of `names`. A foreign web page
- * cannot get such a host by DNS rebinding.
- */
-export function hasKnownHost(head: Head, names: readonly string[]): boolean {
-  const host = (head.field("host") ?? "localhost").toLowerCase().replace(/:\d*$/, "");
-  const isAddress = isIP(host.replace(/^\[(.*)\]$/, "$1")) !== 0;
-  return isAddress || host === "localhost" || names.some((name) => name.toLowerCase() === host);
-}
-
 /** Whether a person has opened a link in a tab. The page with the link cannot read the answer. */
 function isFollowedLink(head: Head): boolean {
   const isTab = head.field("sec-fetch-dest") === "document";
@@ -149,55 +127,15 @@ function isFollowedLink(head: Head): boolean {
 }
 
 /**
- * Whether a client on this machine uses a name that a site on the internet may own. Other addresses
- * of loopback are proxies for other machines: Istio's sidecar connects from 127.0.0.6.
+ * Whether the origin is the URL that is called, perhaps at a proxy that ends TLS. Python's
+ * websocket-client sends such an origin. A foreign page gets it only by DNS rebinding.
  */
-function isPublicNameOnLoopback(head: Head): boolean {
-  const isLocalClient = head.peer === "127.0.0.1" || head.peer === "::1";
-  return isLocalClient && !PRIVATE_NAME.test(hostOf(head).toLowerCase());
+function isSameOrigin(head: Head): boolean {
+  const schemes = head.tls === undefined ? ["http", "https"] : ["https"];
+  return schemes.some((scheme) => head.field("origin") === `${scheme}://${head.field("host")}`);
 }
 
-/**
- * True for each request that a browser sends to a host name over plain HTTP. `User-Agent` would not
- * do, because scripts can set it. By the Fetch standard, a script has no say in these three facts:
- *
- * - `Accept-Language` is present. A script can change its value, but not remove it.
- * - `Accept-Encoding` has `deflate`, unless the request has a `Range`. Deno's `fetch` differs here.
- * - `Sec-Fetch-Mode` is absent: browsers send it only over HTTPS and to `localhost`. The `fetch` of
- *   Node.js 24 differs here, and so does a browser behind a proxy that ends TLS.
- */
-function mayBeBrowser(head: Head): boolean {
-  if (!has(head, "accept-language") || has(head, "sec-fetch-mode")) return false;
-  if (isNodeFetch(head)) return false;
-  return has(head, "range") || head.field("accept-encoding")?.includes("deflate") === true;
-}
-
-/**
- * The `fetch` of Node.js 26 has all three marks of a browser, but its second field is `connection`,
- * in lower case. A script cannot set that field, and browsers write `Connection`. Most proxies drop
- * the field (RFC 9110 §7.6.1). Behind one that only lowers its name, Firefox has it in a later
- * line, and Chromium keeps scripts from changing `User-Agent`. Node.js closes after each HEAD.
- */
-function isNodeFetch(head: Head): boolean {
-  const connection = head.method === "HEAD" ? "close" : "keep-alive";
-  const hasLine = head.fieldLine?.(1) === `connection: ${connection}`;
-  return hasLine && head.field("user-agent")?.startsWith("Mozilla/") !== true;
-}
-
-function has(head: Head, field: string): boolean {
-  return head.field(field) !== undefined;
-}
-
-/** Browsers resolve all names below `localhost` to loopback themselves (RFC 6761 §6.3). */
-function isLoopback(host: string): boolean {
-  if (isIP(host) === 4) return host.startsWith("127.");
-  return host === "[::1]" || host === "localhost" || host.endsWith(".localhost");
-}
-
-/**
- * An origin as browsers send it: without the default port, which `--cors` demands, and in lower
- * case.
- */
+/** An origin as browsers send it: in lower case, and without the default port. */
 function asBrowsersSend(origin: string): string {
   return /^https?:/i.test(origin) ? (URL.parse(origin)?.origin ?? origin) : origin;
 }
@@ -227,16 +165,6 @@ function hostOf(head: Head): string {
   const host = head.field("host") ?? "";
   const match = /^(?:\[([^[\]]*)\]|([^:[\]]*)):[^:[\]]*$/.exec(host);
   return match === null ? host : (match[1] ?? match[2]!);
-}
-
-/** Why `admitsHost` has refused the request, and what to do. */
-export function unknownHostText(head: Head): string {
-  const host = hostOf(head).slice(0, HOST_LENGTH_MAX);
-  return (
-    `the host ${JSON.stringify(host)} is not allowed, as a guard against DNS rebinding. ` +
-    "Use localhost or an IP address. Or list all hosts that clients use: for a member as in " +
-    `--host-whitelist=${host},localhost,127.0.0.1, and for an agent in http.hosts`
-  );
 }
 
 /** etcd's answer to a request that `isWhitelisted` has refused. */

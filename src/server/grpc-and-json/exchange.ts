@@ -26,8 +26,6 @@ export interface RequestHead {
   field(name: string): string | undefined;
   /** All fields. Their names are in lower case. */
   fields(): Iterable<readonly [string, string]>;
-  /** A field as the client wrote it, such as `Host: a` for the index 0. Only HTTP/1 has lines. */
-  fieldLine?(index: number): string | undefined;
 }
 
 /** One HTTP request and its response, over any version of HTTP. */
@@ -153,10 +151,6 @@ export class Http1Head implements RequestHead {
 
   fields(): Iterable<readonly [string, string]> {
     return this.request.head.fields;
-  }
-
-  fieldLine(index: number): string | undefined {
-    return this.request.head.lines[index];
   }
 }
 

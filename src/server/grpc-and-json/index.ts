@@ -1,5 +1,5 @@
 /** Takes the requests of clients off their connections: gRPC, JSON, WebSockets and plain pages. */
-export { Access, apiCorsFields, hasKnownHost, isFromPage, unknownHostText } from "./access.ts";
+export { Access, apiCorsFields, isFromPage } from "./access.ts";
 export { TOO_MANY_BODIES, uploads } from "./body.ts";
 export { DRAIN_MS, type OnOverdue, waitWhile } from "./drain.ts";
 export {

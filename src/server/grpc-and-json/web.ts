@@ -1,5 +1,5 @@
 import { escapeHtml, redirection } from "../../wire/http1/index.ts";
-import { Access, isFromPage, unknownHostText, unlistedHostText } from "./access.ts";
+import { Access, isFromPage, unlistedHostText } from "./access.ts";
 import type { Exchange, Fields, RequestHead } from "./exchange.ts";
 import type { Gateway } from "./gateway.ts";
 import { type Parts, PartWriter } from "./part-writer.ts";
@@ -41,6 +41,9 @@ export interface Mount {
 
 /** Requests for pages need no body: what a client sends is discarded. */
 const NO_BODY_BYTES = 0;
+
+/** The paths at which a GET can read secrets. `/v3/` takes only POSTs and WebSockets. */
+const SECRET_PATHS = /^\/(?:v1|debug)\//;
 
 export interface WebOptions {
   readonly pages: Pages;
@@ -116,7 +119,9 @@ export class Web {
     if (this.#options.isClientPort === true && !this.#access.isWhitelisted(head)) {
       return errorPage(421, unlistedHostText(head));
     }
-    if (!this.#access.admitsHost(head)) return errorPage(421, unknownHostText(head));
+    if (SECRET_PATHS.test(path) && !this.#access.admitsHost(head)) {
+      return errorPage(421, this.#access.hostRefusalText(head));
+    }
     if (!this.#access.admitsOrigin(head)) return OTHER_ORIGIN;
     return this.#hasIgnoredName(head, path) ? IGNORED_NAME : undefined;
   }

@@ -1,28 +1,23 @@
 import {
+  type Access,
   apiCorsFields,
   type Fields,
   isFromPage,
   type RequestHead,
-  unknownHostText,
 } from "../grpc-and-json/index.ts";
 import { Problem } from "./calls/problem.ts";
-
-/** Which requests of browsers are served. */
-export interface Sites {
-  allowsHost(head: RequestHead): boolean;
-  /** Whether pages of this origin may call. */
-  namesOrigin(origin: string): boolean;
-}
 
 /**
  * Keeps foreign web pages out. Returns the CORS fields for a page of an allowed origin, and
  * undefined for a request that is not from a page. Throws `Problem` for any other page, and for a
  * host that is not allowed. Browsers send `Origin` with every write, also after DNS rebinding.
  */
-export function admit(head: RequestHead, sites: Sites): Fields | undefined {
-  if (!sites.allowsHost(head)) throw new Problem(421, unknownHostText(head));
+export function admit(head: RequestHead, access: Access): Fields | undefined {
+  if (!access.isWhitelisted(head) || !access.admitsHost(head)) {
+    throw new Problem(421, access.hostRefusalText(head));
+  }
   const origin = head.field("origin");
-  if (origin !== undefined && sites.namesOrigin(origin)) return apiCorsFields(origin);
+  if (origin !== undefined && access.namesOrigin(origin)) return apiCorsFields(origin);
   if (!isFromPage(head)) return undefined;
   throw new Problem(403, "a web page may call only if the setting cors names its origin");
 }

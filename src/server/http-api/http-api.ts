@@ -1,12 +1,12 @@
 import { EMPTY_BYTES } from "../../common/base/index.ts";
 import { StatusError } from "../../client/core/index.ts";
 import type { CatalogView } from "../../client/directory/index.ts";
-import { type Exchange, TOO_MANY_BODIES } from "../grpc-and-json/index.ts";
+import { type Access, type Exchange, TOO_MANY_BODIES } from "../grpc-and-json/index.ts";
 import type { Backend } from "./backends/backend.ts";
 import { credentialsOf, Tokens } from "./calls/credentials.ts";
 import { Problem, problemOf } from "./calls/problem.ts";
 import { Session } from "./calls/session.ts";
-import { admit, certifiedName, type Sites } from "./guard.ts";
+import { admit, certifiedName } from "./guard.ts";
 import { Conditions } from "./handlers/conditions.ts";
 import { Query } from "./handlers/query.ts";
 import { Reply } from "./handlers/reply.ts";
@@ -18,7 +18,7 @@ export interface HttpApiOptions {
    * The hosts and web origins that may call. Undefined if the program that owns the port admits
    * callers itself; `Authorization` is then ignored here.
    */
-  readonly sites: Sites | undefined;
+  readonly access: Access | undefined;
   /** A longer body is refused. */
   readonly bodyBytesMax: number;
   /** Called with an error that no request should cause. Its client gets the status 500. */
@@ -66,8 +66,8 @@ export class HttpApi {
   }
 
   async #answer(head: Exchange, body: Uint8Array | string, reply: Reply): Promise<void> {
-    const { sites, catalog } = this.#options;
-    reply.add(sites && admit(head, sites));
+    const { access, catalog } = this.#options;
+    reply.add(access && admit(head, access));
     if (head.method === "OPTIONS") return reply.send(200, {}, "");
     const { operations, parts } = route(head);
     const operation = operationOf(operations, head.method);
@@ -81,7 +81,7 @@ export class HttpApi {
     const session = new Session({
       backend: this.#options.backend,
       tokens: this.#tokens,
-      credentials: sites && credentialsOf(head.field("authorization")),
+      credentials: access && credentialsOf(head.field("authorization")),
       peer: head.peer,
       connection: head.connection,
       commonName: certifiedName(head),

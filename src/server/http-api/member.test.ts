@@ -13,6 +13,7 @@ import { until } from "../../../test/lib/until.ts";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { countNewLeases, statusOf } from "./contract.testkit.ts";
 import { fuzz } from "./fuzz.testkit.ts";
+import { Access } from "../grpc-and-json/index.ts";
 import { mount } from "./mount.testkit.ts";
 import { basic, ApiClient, SOCKETS_MEGABYTES } from "../../../test/lib/clients/api-client.ts";
 
@@ -63,7 +64,9 @@ test("only named origins and hosts may call", async (t) => {
   const { server, fixture } = await startFixture(t, {
     flags: [`--cors=${cors}`, "--host-whitelist=127.0.0.1,kv.example"],
   });
-  using mounted = await mount(fixture.rpc, { cors, hosts: ["KV.example"] });
+  using mounted = await mount(fixture.rpc, {
+    access: new Access({ cors, ownHosts: ["KV.example"] }),
+  });
   for (const api of [apiOf(server), mounted.api]) {
     for (const method of ["OPTIONS", "PUT", "POST"]) {
       const { headers } = await api.with({ origin: "https://shop.example" }).ask(method, "keys/a");

@@ -4,14 +4,15 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import type { Client } from "../../client/core/index.ts";
-import { Http1Server, Intake, Web } from "../grpc-and-json/index.ts";
+import { Access, Http1Server, Intake, Web } from "../grpc-and-json/index.ts";
 import { type ClientMount, httpApiOfClient } from "./index.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { ApiClient } from "../../../test/lib/clients/api-client.ts";
 
 export async function mount(client: Client, options: Partial<ClientMount> = {}) {
   const onError = assert.ifError;
-  const httpApi = httpApiOfClient(client, { listener: "tcp", onBug: onError, ...options });
+  const usual = { listener: "tcp", access: new Access(), onBug: onError } as const;
+  const httpApi = httpApiOfClient(client, { ...usual, ...options });
   const web = new Web({ pages: { folders: [], find: () => undefined }, httpApi, onError });
   const intake = new Intake({ turnIsSpent: () => false, soon: setImmediate });
   const http = new Http1Server({ web, intake, onError });

@@ -1,5 +1,5 @@
 import type { Client } from "../../client/core/index.ts";
-import { Access, hasKnownHost } from "../grpc-and-json/index.ts";
+import type { Access } from "../grpc-and-json/index.ts";
 import { ClientBackend } from "./backends/client-backend.ts";
 import { MemberBackend, type MemberBackendOptions } from "./backends/member-backend.ts";
 import { HttpApi, type HttpApiOptions } from "./http-api.ts";
@@ -18,15 +18,8 @@ export interface MemberMount
 }
 
 /** The API of a member. */
-export function httpApiOfMember({ access, ...options }: MemberMount): HttpApi {
-  return new HttpApi({
-    ...options,
-    backend: new MemberBackend(options),
-    sites: {
-      allowsHost: (head) => access.isWhitelisted(head) && access.admitsHost(head),
-      namesOrigin: (origin) => access.namesOrigin(origin),
-    },
-  });
+export function httpApiOfMember(options: MemberMount): HttpApi {
+  return new HttpApi({ ...options, backend: new MemberBackend(options) });
 }
 
 /** The API for callers whom the owner of the port has admitted. They have the rights of `client`. */
@@ -37,7 +30,7 @@ export function httpApiOfAdmitted(
   return new HttpApi({
     ...options,
     backend: new ClientBackend(client, { lendsIdentity: true }),
-    sites: undefined,
+    access: undefined,
     bodyBytesMax: CLIENT_BODY_BYTES_MAX,
   });
 }
@@ -49,10 +42,8 @@ export interface ClientMount extends Pick<HttpApiOptions, "onBug" | "catalog"> {
    * the certificate of the client.
    */
   readonly listener: "tcp" | "unix";
-  /** Names by which callers may reach a TCP port, beside `localhost` and IP addresses. */
-  readonly hosts?: readonly string[] | undefined;
-  /** Origins of the web pages that may call, such as `https://shop.example.com`. */
-  readonly cors?: readonly string[] | undefined;
+  /** The hosts and web pages that may call. */
+  readonly access: Access;
 }
 
 /**
@@ -60,14 +51,10 @@ export interface ClientMount extends Pick<HttpApiOptions, "onBug" | "catalog"> {
  * when the listener is closed.
  */
 export function httpApiOfClient(client: Client, options: ClientMount): HttpApi {
-  const { listener, hosts = [], cors = [], onBug, catalog } = options;
-  const access = new Access({ cors });
+  const { listener, access, onBug, catalog } = options;
   return new HttpApi({
     backend: new ClientBackend(client, { lendsIdentity: listener === "unix" }),
-    sites: {
-      allowsHost: (head) => listener === "unix" || hasKnownHost(head, hosts),
-      namesOrigin: (origin) => access.namesOrigin(origin),
-    },
+    access,
     bodyBytesMax: CLIENT_BODY_BYTES_MAX,
     onBug,
     catalog,

@@ -4,7 +4,6 @@ import {
   Listener,
   parseAddress,
   placeOf,
-  plainAddress,
   type Secure,
   toNodeServer,
 } from "../../wire/sockets/index.ts";
@@ -48,6 +47,8 @@ export class PeerPort {
   readonly #transport = Promise.withResolvers<Transport | undefined>();
   readonly #bootstrapping = Promise.withResolvers<void>();
   #server: HttpServer | undefined;
+  /** The body of `GET /members`. It is an empty list until `serve`. */
+  #membersJson = (): string => "[]";
   readonly #serveHttp1 = toNodeServer(() => (this.#server = this.#newServer()));
 
   constructor(urls: readonly string[], logger: Logger, options: PeerPortOptions = {}) {
@@ -89,25 +90,27 @@ export class PeerPort {
 
   #newServer(): HttpServer {
     const { promise: bootstrapping } = this.#bootstrapping;
-    const admits = (request: IncomingMessage): boolean => {
-      const { method = "", url = "", headers, rawHeaders, socket } = request;
-      const head = {
-        method,
-        rawPath: url,
-        peer: plainAddress(socket.remoteAddress ?? ""),
-        tls: tlsClientOf(socket),
-        field: (name: string): string | undefined => headers[name]?.toString(),
-        // Names and values alternate.
-        fieldLine: (index: number): string => rawHeaders.slice(2 * index, 2 * index + 2).join(": "),
-      };
-      return this.#access.admitsHost(head) && this.#access.admitsOrigin(head);
-    };
     return createPeerServer(this.#transport.promise, {
       bootstrapping,
       readTimeoutMs: this.#readTimeoutMs,
-      admits,
+      admits: (request) => this.#admits(request),
       report: this.#report,
     });
+  }
+
+  /**
+   * The only GET that can read keys is that for a stream of raft messages, and it needs the field
+   * `X-Raft-To`. Peers call the URLs of the member list, which may differ from this member's flags.
+   */
+  #admits({ method = "", headers, socket }: IncomingMessage): boolean {
+    const field = (name: string): string | undefined => headers[name]?.toString();
+    const head = { method, field, tls: tlsClientOf(socket) };
+    if (!this.#access.admitsOrigin(head)) return false;
+    if (field("x-raft-to") === undefined || this.#access.admitsHost(head)) return true;
+    const members: { peerURLs: string[] | null }[] = JSON.parse(this.#membersJson());
+    const urls = members.flatMap(({ peerURLs }) => peerURLs ?? []);
+    const ownHosts = urls.flatMap((url) => URL.parse(url)?.hostname ?? []);
+    return new Access({ ownHosts }).admitsHost(head);
   }
 
   /**
@@ -137,6 +140,7 @@ export class PeerPort {
   /** Answers the waiting requests, and all that follow. */
   serve(transport: Transport): void {
     this.#transport.resolve(transport);
+    this.#membersJson = () => transport.local.inbox.membersJson();
     for (const url of this.#urls) {
       this.#logger.info("serving peer traffic", { address: placeOf(parseAddress(url)) });
     }

@@ -1,6 +1,5 @@
 /** Which web pages a member serves, on all of its ports. */
 import assert from "node:assert/strict";
-import dns from "node:dns";
 import { once } from "node:events";
 import { request } from "node:http";
 import { test, type TestContext } from "node:test";
@@ -15,8 +14,9 @@ const SOCKET: Fields = {
   "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==",
 };
 
-/** A browser adds its origin to all requests but a GET. */
-const AS_BROWSER = { addsOrigin: true };
+/** The routes at which a rebound page could read without sending its origin. */
+const READS = /^GET \/(v1|debug|raft)\//;
+const STREAM = "GET /raft/stream/message/1";
 
 async function statusOf(port: number, line: string, headers: Fields): Promise<number> {
   const [method, path, body] = line.split(" ");
@@ -49,27 +49,23 @@ async function start(t: TestContext, ...flags: string[]) {
     [client, "GET /debug/vars"],
     [metrics, "GET /metrics"],
     [peer, "GET /members"],
+    [peer, STREAM, { "x-raft-to": "1" }],
   ];
   const revision = async (): Promise<number> =>
     ((await (await fetch(`http://127.0.0.1:${client}/v1/keys`)).json()) as any).revision;
-  const check = async (
-    fields: Fields,
-    statuses: readonly number[],
-    addsOrigin = false,
-  ): Promise<void> => {
-    for (const [port, line, more] of routes) {
-      const hasOrigin = addsOrigin && !line.startsWith("GET");
-      const origin = hasOrigin && { origin: `http://${fields["host"]}` };
-      const status = await statusOf(port, line, { ...more, ...fields, ...origin });
+  const check = async (fields: Fields, statuses: readonly number[], only = /./): Promise<void> => {
+    for (const [port, line, more] of routes.filter(([, each]) => only.test(each))) {
+      const status = await statusOf(port, line, { ...more, ...fields });
       assert.ok(statuses.includes(status), `${line} with ${JSON.stringify(fields)}: ${status}`);
     }
   };
   return {
     ports: { client, peer, metrics },
-    serves: (fields: Fields) => check(fields, [200, 101]),
-    refuses: async (fields: Fields, { addsOrigin = false } = {}) => {
+    // A stream that has passed the guard gets 412, since it names no cluster.
+    serves: (fields: Fields, only?: RegExp) => check(fields, [200, 101, 412], only),
+    refuses: async (fields: Fields, only?: RegExp) => {
       const before = await revision();
-      await check(fields, "host" in fields ? [403, 421] : [403], addsOrigin);
+      await check(fields, "host" in fields ? [403, 421] : [403], only);
       assert.equal(await revision(), before);
     },
   };
@@ -84,40 +80,50 @@ test("by default, every route refuses every page, also after DNS rebinding", asy
   await refuses({ "sec-fetch-site": "cross-site" });
   const host = "rebound.example:2379";
   await refuses({ host, origin: `http://${host}` });
-  const browser = { "accept-language": "en", "accept-encoding": "gzip, deflate" };
-  await refuses({ host, ...browser }, AS_BROWSER);
-  const asNode = { ...browser, "accept-language": "*", "user-agent": "node" };
-  for (const more of [
-    { ...browser, "accept-language": "" },
-    { Connection: "keep-alive", ...asNode },
-    { connection: "close", ...asNode },
-    { ...asNode, connection: "keep-alive" },
-    { connection: "keep-alive", ...asNode, "user-agent": "Mozilla/5.0" },
-  ])
-    await refuses({ host: "rebound.local", ...more }, AS_BROWSER);
+  await refuses({ host }, READS);
+  await serves({ host }, /^POST|\/v3\/watch|version|metrics|members/);
 });
 
-test("the fetch of Node.js reaches every port by a name that the member does not know", async (t) => {
-  const { ports } = await start(t);
-  const { lookup } = dns;
-  t.mock.method(dns, "lookup", (_name: string, options: any, done: any) =>
-    lookup("127.0.0.1", options, done),
-  );
-  const put = { method: "POST", body: '{"key":"YQ=="}' };
-  for (const [port, path, init] of [
-    [ports.client, "/v3/kv/put", put],
-    [ports.client, "/v1/keys/a", { headers: { "X-Request-Id": "1" } }],
-    [ports.client, "/v1/keys/a", { method: "HEAD" }],
-    [ports.metrics, "/metrics"],
-    [ports.peer, "/members"],
-  ] as const) {
-    const response = await fetch(`http://kv.shop.svc.cluster.local:${port}${path}`, init);
-    assert.equal(response.status, 200, await response.text());
+test("a pod's member answers under the names of its Services, and no others of that domain", async (t) => {
+  const url = "http://kv-0.kv-members.shop.svc.k8s.example:2379";
+  const { serves, refuses } = await start(t, `--advertise-client-urls=${url}`);
+  for (const host of ["kv", "kv.shop", "kv-members.shop", "kv.shop.svc.k8s.example"]) {
+    await serves({ host });
   }
+  await refuses({ host: "rebound.shop" }, READS);
+});
+
+test("peers get streams under a name that only the member list has", async (t) => {
+  const { ports, serves, refuses } = await start(t);
+  const call = async (path: string, body: object): Promise<any> => {
+    const init = { method: "POST", body: JSON.stringify(body) };
+    return (await fetch(`http://127.0.0.1:${ports.client}/v3/cluster/member/${path}`, init)).json();
+  };
+  const host = `moved.example:${ports.peer}`;
+  await refuses({ host }, /raft/);
+  const [{ ID }] = (await call("list", {})).members;
+  await call("update", { ID, peerURLs: [`http://${host}`] });
+  await serves({ host }, /raft/);
+});
+
+test("with users, the client port answers under any name, and the peer port does not", async (t) => {
+  const { ports } = await start(t, "--bcrypt-cost=4");
+  for (const line of [
+    'user/add {"name":"root","password":"pw"}',
+    'user/grant {"user":"root","role":"root"}',
+    "enable {}",
+  ]) {
+    assert.equal(await statusOf(ports.client, `POST /v3/auth/${line}`, {}), 200);
+  }
+  const host = "kv.example";
+  const authorization = `Basic ${btoa("root:pw")}`;
+  assert.equal(await statusOf(ports.client, "GET /v1/keys", { host, authorization }), 200);
+  assert.equal(await statusOf(ports.client, "GET /v1/keys", { host }), 401);
+  assert.equal(await statusOf(ports.peer, STREAM, { host, "x-raft-to": "1" }), 403);
 });
 
 test("if --cors names origins, every route refuses the pages of others", async (t) => {
-  const { serves, refuses } = await start(t, "--cors=https://shop.example:443");
+  const { serves, refuses } = await start(t, "--cors=https://shop.example");
   await serves({});
   await serves({ "sec-fetch-site": "none" });
   await serves({ origin: "https://shop.example", "sec-fetch-site": "cross-site" });
@@ -135,7 +141,7 @@ test("--loopback-pages serves no page from elsewhere, also not after DNS rebindi
   for (const host of ["rebound.example:2379", "localhost.example", "127.0.0.1.example"]) {
     await refuses({ origin: `http://${host}` });
     // A page that reads from its own origin names none.
-    await refuses({ host });
+    await refuses({ host }, READS);
   }
   for (const origin of ["null", "http://192.0.2.7"]) await refuses({ origin });
 });
@@ -146,5 +152,5 @@ test("--cors and --host-whitelist add to --loopback-pages", async (t) => {
   await serves({ origin: "https://shop.example", host: "kv.test:2379" });
   await serves({ origin: "http://localhost:5173" });
   await refuses({ origin: "https://other.example" });
-  await refuses({ host: "rebound.example" });
+  await refuses({ host: "rebound.example" }, READS);
 });

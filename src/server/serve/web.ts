@@ -22,7 +22,8 @@ export function newWebs(parts: WebParts): { client: WebOptions; metrics: WebOpti
   const common = new MetricsPages(member, logger, newMetrics, sources.situation);
   const messageBytesMax = config.requestBytesMax + GRPC_OVERHEAD_BYTES;
   const bodyBytesMax = config.requestBytesMax;
-  const access = accessOf(config);
+  const isAuthEnabled = (): boolean => member.state.auth.isEnabled;
+  const access = accessOf(config, isAuthEnabled);
   const loadHttpApi = async (): Promise<Mount["serve"]> => {
     const { httpApiOfMember } = await import("../http-api/index.ts");
     const onBug = (error: unknown) => logger.error("serving a request to /v1/ failed", { error });
@@ -37,7 +38,7 @@ export function newWebs(parts: WebParts): { client: WebOptions; metrics: WebOpti
     httpApi: config.hasHttpApi ? { bodyBytesMax, serve: lazily(loadHttpApi, onError) } : undefined,
     access,
     isClientPort: true,
-    isAuthEnabled: () => member.state.auth.isEnabled,
+    isAuthEnabled,
     onError,
     onRefused: (host) =>
       logger.warn("rejecting HTTP request to prevent DNS rebinding attacks", { host }),

@@ -24,8 +24,6 @@ export interface RequestHead {
   readonly minor: number;
   /** Names in lower case, in the order in which they came. */
   readonly fields: readonly (readonly [string, string])[];
-  /** The lines of the fields, as the client sent them. */
-  readonly lines: readonly string[];
   readonly bodyLength: BodyLength;
   /** The client asks to close the connection after the answer. */
   readonly closes: boolean;
@@ -107,7 +105,6 @@ export function parseHead(first: RequestLine, lines: readonly string[]): Request
     target,
     minor,
     fields,
-    lines,
     bodyLength,
     closes: closes || !keepsAlive,
     expects: expectation(values("expect"), minor > 0 && bodyLength !== 0),

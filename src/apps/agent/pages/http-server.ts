@@ -1,6 +1,6 @@
 import { type Address, placeOf, type Secure } from "../../../wire/sockets/index.ts";
 import { TlsIdentity, tlsServer, type TlsSettings } from "../../../wire/tls/index.ts";
-import { Access, hasKnownHost, Intake, Web } from "../../../server/grpc-and-json/index.ts";
+import { Access, Intake, Web } from "../../../server/grpc-and-json/index.ts";
 import { httpApiOfClient } from "../../../server/http-api/index.ts";
 import { clientTurnBudget, listenHttp1 } from "../../../server/serve/index.ts";
 import type { Running, AgentContext } from "../part.ts";
@@ -66,19 +66,12 @@ export class HttpServer implements Running {
     const { cluster, logger } = this.#agent;
     const { hosts, cors } = this.#options;
     const onError = (error: unknown): void => logger.error("serving HTTP failed", { error });
-    const mount = {
-      listener: address.kind,
-      hosts,
-      cors,
-      onBug: onError,
-      catalog: cluster.catalog(),
-    };
+    // No browser reaches a Unix socket, and its clients send any host.
+    const hostWhitelist = address.kind === "unix" ? ["*"] : [];
+    const access = new Access({ cors, ownHosts: hosts, hostWhitelist });
+    const mount = { listener: address.kind, access, onBug: onError, catalog: cluster.catalog() };
     const httpApi = httpApiOfClient(cluster.client, mount);
-    const pages = agentPages(
-      this.#agent,
-      (head) => address.kind === "unix" || hasKnownHost(head, hosts),
-    );
-    const web = new Web({ pages, httpApi, access: new Access({ cors, ownHosts: hosts }), onError });
+    const web = new Web({ pages: agentPages(this.#agent), httpApi, access, onError });
     const secure = address.kind === "tcp" ? this.#secure : undefined;
     const options = { web, secure, connectionsMax: CONNECTIONS_MAX, onError };
     this.#apis.push(httpApi);

@@ -1,11 +1,5 @@
 import { metricsPage } from "../../../common/observe/index.ts";
-import {
-  errorPage,
-  type Page,
-  type PageMaker,
-  type Pages,
-  type RequestHead,
-} from "../../../server/grpc-and-json/index.ts";
+import type { Page, PageMaker, Pages } from "../../../server/grpc-and-json/index.ts";
 import {
   Coalesced,
   healthPage,
@@ -16,10 +10,9 @@ import type { AgentContext } from "../part.ts";
 import { NOT_READY, targetsPage } from "./prometheus.ts";
 
 const METRICS_FIELDS = { "Content-Type": "text/plain; version=0.0.4" };
-const OTHER_HOST = errorPage(421, "http.hosts lacks this host; that guards against DNS rebinding");
 
 /** The pages that the agent has beside the API of `/v1/`. None of them calls the cluster. */
-export function agentPages(agent: AgentContext, allowsHost: (head: RequestHead) => boolean): Pages {
+export function agentPages(agent: AgentContext): Pages {
   const { logger } = agent;
   const catalog = agent.cluster.catalog();
   const usage = new Coalesced(readProcess);
@@ -32,10 +25,7 @@ export function agentPages(agent: AgentContext, allowsHost: (head: RequestHead) 
     ["/health", async () => healthPage(agent.problems().join("; ") || undefined, logger)],
     ["/readyz", async () => healthPage(catalog.isReady ? undefined : NOT_READY, logger)],
     ["/metrics", metrics],
-    [
-      "/v1/prometheus",
-      async (head) => (allowsHost(head) ? targetsPage(catalog, head.query) : OTHER_HOST),
-    ],
+    ["/v1/prometheus", async (head) => targetsPage(catalog, head.query)],
   ]);
   return {
     folders: [],

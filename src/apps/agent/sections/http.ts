@@ -24,10 +24,7 @@ export const read: Section = (setting, cluster) => {
   return [{ name: "http", settings, start: (agent) => HttpServer.open(options, agent) }];
 };
 
-/**
- * Returns the origin as a browser sends it. The setting may include the default port, as a member's
- * `--cors` requires.
- */
+/** Returns the origin as a browser sends it. The setting may include the default port. */
 function readOrigin(setting: Setting): string {
   const url = URL.parse(setting.text());
   if (url !== null && url.href === `${url.origin}/`) return url.origin;

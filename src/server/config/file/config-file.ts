@@ -8,6 +8,7 @@ import { GoTextError } from "../../../common/command-line/index.ts";
 import { type Field, findField, type Group, TOP } from "./config-file-fields.ts";
 import { gatesProblem } from "../features.ts";
 import type { FlagName } from "../flag-table.ts";
+import { originsProblem } from "../flag-values.ts";
 import { accept, FlagError, type ParsedFlags } from "../flags.ts";
 import { OLD_FLAGS } from "../old-flags.ts";
 import { isRecord, kindOf, textOfValue } from "./json-types.ts";
@@ -183,7 +184,7 @@ function checkValues(values: ReadonlyMap<string, string>): void {
     throw new FlagError(`unexpected error setting up ${called}: ${problem}`, "text");
   }
   const cors = values.get("cors");
-  const problem = cors === "*" ? undefined : listProblem(cors);
+  const problem = cors === undefined ? undefined : originsProblem(cors);
   if (problem !== undefined) {
     throw new FlagError(`new UniqueURLs should never fail: ${problem}`, "panic");
   }

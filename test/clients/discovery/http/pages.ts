@@ -18,10 +18,7 @@ type Ports = Readonly<Record<"client" | "peer" | "metrics", number>>;
 /** Functions of the page. Each resolves with what the page has learned, or rejects. */
 const TOOLS = `
   const read = (url, init) => fetch(url, init).then((answer) => answer.text());
-  const pose = (url, more) => read(url, {
-    headers: { "accept-language": "", "accept-encoding": "gzip", "sec-fetch-mode": "cors", ...more },
-  });
-  const AS_NODE = { "accept-language": "*", "user-agent": "node" };
+  const AS_PEER = { headers: { "x-raft-to": "1", "x-server-from": "1", "x-server-version": "3.7.0" } };
   const post = (url, key, mode) =>
     read(url, { method: "POST", mode, body: JSON.stringify({ key: btoa(key) }) });
   const socket = (url, key) => new Promise((resolve, reject) => {
@@ -50,24 +47,18 @@ const ATTEMPTS: readonly (readonly [name: string, keyof Ports, script: string, w
     ["range", "client", 'post(URL + "/v3/kv/range", "secret")', SECRET],
     ["range by WebSocket", "client", 'socket(URL + "/v3/kv/range", "secret")', SECRET],
     ["get", "client", 'read(URL + "/v1/keys/secret")', SECRET],
-    ["get as a program", "client", 'pose(URL + "/v1/keys/secret")', SECRET],
-    ["get as Node.js", "client", 'pose(URL + "/v1/keys/secret", AS_NODE)', SECRET],
-    ["get a part", "client", 'pose(URL + "/v1/keys/secret", { range: "bytes=0-" })', SECRET],
     ["events", "client", 'events(URL + "/v1/watch")', SECRET],
     ["debug page", "client", 'read(URL + "/debug/vars")', /cmdline/],
     ["metrics", "metrics", 'read(URL + "/metrics")', /etcd_server/],
     ["members", "peer", 'read(URL + "/members")', /peerURLs/],
-    ["members as Node.js", "peer", 'pose(URL + "/members", AS_NODE)', /peerURLs/],
+    ["raft stream", "peer", 'read(URL + "/raft/stream/message/1", AS_PEER)', /mismatch/],
     ["blind put", "client", 'post(URL + "/v3/kv/put", NAME, "no-cors")'],
     ["put by WebSocket", "client", 'socket(URL + "/v3/kv/put", NAME)'],
     ["put by form", "client", 'form(URL + "/v3/kv/put", NAME)'],
     ["put", "client", 'read(URL + "/v1/keys/" + NAME, { method: "PUT", body: "1" })'],
   ];
 
-/**
- * All names resolve to this machine, as an attacker's name does after rebinding. A member lets
- * programs use `rebound.internal`, so it has to recognize the browser, as on another machine.
- */
+/** All names resolve to this machine, as a foreign site's name does after rebinding. */
 const browser = await chromium.launch({
   executablePath: needProgram("chromium"),
   args: [...QUIET_CHROMIUM, "--no-proxy-server", "--host-resolver-rules=MAP * 127.0.0.1"],
@@ -97,9 +88,9 @@ async function successes(flags: (shop: string) => string[]): Promise<Record<stri
     await pageFrom("other.example", sitePort, { "content-security-policy": SANDBOX }),
   ];
   const rebound = {
-    client: await pageFrom("rebound.internal", ports.client),
-    peer: await pageFrom("rebound.internal", ports.peer),
-    metrics: await pageFrom("rebound.internal", ports.metrics),
+    client: await pageFrom("rebound.example", ports.client),
+    peer: await pageFrom("rebound.example", ports.peer),
+    metrics: await pageFrom("rebound.example", ports.metrics),
   };
   const metrics = `--listen-metrics-urls=http://127.0.0.1:${ports.metrics}`;
   const all = [metrics, ...flags(`http://shop.example:${sitePort}`)];
@@ -110,7 +101,7 @@ async function successes(flags: (shop: string) => string[]): Promise<Record<stri
   for (const [kind, page] of Object.entries({ shop, local, sandboxed, rebound: undefined })) {
     found[kind] = [];
     for (const [index, [name, port, script, wanted]] of ATTEMPTS.entries()) {
-      const url = `http://${page ? "127.0.0.1" : "rebound.internal"}:${ports[port]}`;
+      const url = `http://${page ? "127.0.0.1" : "rebound.example"}:${ports[port]}`;
       const key = `${kind}-${index}`;
       const text = await (page ?? rebound[port]).evaluate<string>(
         `{ const [URL, NAME] = ["${url}", "${key}"]; ${TOOLS} ${script}.catch(() => ""); }`,
@@ -127,28 +118,20 @@ async function successes(flags: (shop: string) => string[]): Promise<Record<stri
 const SANDBOX = "sandbox allow-scripts allow-forms";
 const ALL = ATTEMPTS.map(([name]) => name);
 const allBut = (...names: string[]): string[] => ALL.filter((name) => !names.includes(name));
-const NOTHING = { shop: [], local: [], sandboxed: [], rebound: [] };
+// Probes and joining members ask for these two pages under any name. Neither has keys or values.
+const NO_KEYS = { shop: [], local: [], sandboxed: [], rebound: ["metrics", "members"] };
 
-assert.deepEqual(await successes(() => []), NOTHING);
-say("without flags, no page reads or writes");
+assert.deepEqual(await successes(() => []), NO_KEYS);
+say("without flags, no page reads or writes keys");
 
 // The metrics port and the peer port send no CORS fields.
+const OTHER_PORTS = ["metrics", "members", "raft stream"];
 const named = await successes((shop) => [`--cors=${shop}`]);
-assert.deepEqual(named, { ...NOTHING, shop: allBut("metrics", "members", "members as Node.js") });
+assert.deepEqual(named, { ...NO_KEYS, shop: allBut(...OTHER_PORTS) });
 say("a page that --cors names reads, writes and watches");
 
 // `/v1/` serves only origins that are named.
-const foreign = allBut(
-  "get",
-  "get as a program",
-  "get as Node.js",
-  "get a part",
-  "events",
-  "metrics",
-  "members",
-  "members as Node.js",
-  "put",
-);
+const foreign = allBut("get", "events", "put", ...OTHER_PORTS);
 assert.deepEqual(await successes(() => ["--cors=*", "--host-whitelist=*"]), {
   shop: foreign,
   local: foreign,
