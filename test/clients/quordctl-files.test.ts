@@ -93,14 +93,15 @@ async function checkRoundTrip(): Promise<void> {
 
 async function checkChanges(): Promise<void> {
   await out("import - --prefix=shop/", "same: 1\nold: 1");
-  for (const key of ["shop/leased", "shop/lock"]) await out(`put ${key} 1 ${await lease()}`);
+  await out("put shop/level 1");
+  await out(`put shop/lock 1 ${await lease()}`);
   await out("put shopping 1");
   const stored = await pairs("shop");
-  const [line, file] = ["import - --prefix=shop --prune", "{same: 1, leased: 1.10, new: 007}"];
+  const [line, file] = ["import - --prefix=shop --prune", "{same: 1, level: 1.10, new: 007}"];
   const sums = "1 added, 1 changed, 1 deleted, 1 unchanged, 1 kept for a lease";
   assert.equal(
     await out(`${line} --format=yaml --dry-run --keys-only=false`, file),
-    `changed shop/leased\n  - 1\n  + 1.10\nadded   shop/new\n  + 007\ndeleted shop/old\n  - 1\nDry run: ${sums}\n`,
+    `changed shop/level\n  - 1\n  + 1.10\nadded   shop/new\n  + 007\ndeleted shop/old\n  - 1\nDry run: ${sums}\n`,
   );
   for (const flag of ["-wsimple", "-wjson", "--in-parts"])
     assert.doesNotMatch(
@@ -109,14 +110,30 @@ async function checkChanges(): Promise<void> {
     );
   assert.deepEqual(await pairs("shop"), stored);
   assert.match(await out(`${line} --format=yaml`, file), new RegExp(`Revision \\d+: ${sums}\n$`));
-  const [leased, lock, added, ...rest] = await pairs("shop");
+  const [level, lock, added, ...rest] = await pairs("shop");
   assert.deepEqual([lock, ...rest], [stored[1], stored[3], stored[4]]);
-  assert.deepEqual([leased!.lease, leased!.mod_revision], [stored[0]!.lease, added!.mod_revision]);
+  assert.equal(level!.mod_revision, added!.mod_revision);
   assert.match(await out(`${line} --format=yaml`, file), /^Nothing to do: /);
   const past = `export shop/ --format=env --allow=OLD --rev=${stored[4]!.mod_revision}`;
-  assert.match(await out(past), /^# quord-key: old\nOLD=1\nKeys that are left out, .* lease: 2\n/);
+  assert.match(await out(past), /^# quord-key: old\nOLD=1\nKeys that are left out, .* lease: 1\n/);
   assert.doesNotMatch(await out("export shop/"), /lock/);
   assert.match(await out("export shop/ --skip-leased=false"), /lock/);
+}
+
+async function checkLeasedKeys(): Promise<void> {
+  await out("put ttl/level debug --ttl=2h");
+  const stored = await pairs("ttl/");
+  const line = "import - --prefix=ttl/";
+  for (const flags of ["--force", "--dry-run", "--in-parts", "--in-parts --dry-run"])
+    for (const file of ["level: debug", "level: info\nworkers: 8"]) {
+      const { status, err } = await ctl(`${line} ${flags}`, file);
+      assert.equal(status, 1);
+      assert.match(err, /(imported|refused): a lease .* "ttl\/level"\..* put KEY --ignore-value$/m);
+    }
+  assert.deepEqual(await pairs("ttl/"), stored);
+  await out("put ttl/level --ignore-value");
+  assert.match(await out(line, "level: info"), /1 changed/);
+  assert.equal((await pairs("ttl/"))[0]!.lease, undefined);
 }
 
 async function checkLimits(): Promise<void> {
@@ -140,8 +157,8 @@ async function checkLimits(): Promise<void> {
 }
 
 async function checkParts(): Promise<void> {
-  for (const key of ["parts/k1", "parts/lock"]) await out(`put ${key} 1 ${await lease()}`);
-  await out("put parts/k1-old 1");
+  await out(`put parts/lock 1 ${await lease()}`);
+  for (const key of ["parts/k1", "parts/k1-old"]) await out(`put ${key} 1`);
   const stored = await pairs("parts/");
   const [line, file] = ["import - --prefix=parts/", numbered(120, "x".repeat(4000))];
   assert.match(await refusal(line, file), /needs --in-parts/);
@@ -150,8 +167,6 @@ async function checkParts(): Promise<void> {
   assert.match(await out(`${line} --in-parts`, file), /not atomic.*119 added, 1 changed, 0 del/s);
   assert.match(await out(`${line} --in-parts --prune`, file), /1 deleted, 120 unchanged, 1 kept/);
   assert.match(await out(`${line} --prune`, file), /^Nothing to do/);
-  const { kvs } = JSON.parse(await out("get parts/k1 -w json")) as { kvs: Pair[] };
-  assert.equal(kvs[0]!.lease, stored[0]!.lease);
 }
 
 async function checkConcurrentWrites(): Promise<void> {
@@ -167,6 +182,11 @@ async function checkConcurrentWrites(): Promise<void> {
     assert.equal(await commit(context, client, plan), undefined, meanwhile);
     assert.deepEqual(await pairs("race/"), stored);
   }
+  await out("put race/a other");
+  const beforeLease = await planImport(reader(context, client), wanted, undefined);
+  await out("put race/a --ignore-value --ttl=2h");
+  assert.equal(await commit(context, client, beforeLease), undefined);
+  await out("del race/a");
   // Another import that only prunes must not leave a mix of both files.
   for (const count of [2, 100]) {
     await out("import - --prefix=race/ --prune", numbered(count, "v"));
@@ -463,9 +483,10 @@ for (const kind of ["quord", "etcd"] as const) {
     before(() => start(kind));
     after(() => member.stop());
     test("export and import give back any keys, or name the one that does not fit", checkRoundTrip);
-    test("import writes only what differs, in one revision, and keeps leases", checkChanges);
+    test("import writes only what differs, in one revision", checkChanges);
+    test("import refuses keys that have a lease, and names a way out", checkLeasedKeys);
     test("import nests its operations, and names the limit of bytes", checkLimits);
-    test("import --in-parts takes more than one transaction does, and keeps leases", checkParts);
+    test("import --in-parts takes more than one transaction does", checkParts);
     test("import changes nothing behind another's write, and tries again", checkConcurrentWrites);
     test("import prunes nothing by accident, and says what is wrong", checkRefusals);
     test("import brings back the keys of a dump, and harms none by surprise", checkDumps);

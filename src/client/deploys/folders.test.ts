@@ -43,6 +43,15 @@ test("puts, new keys, deletes and the note are one revision, and no machine has 
   assert.deepEqual([await all("rollout-stages/"), await all("rollout-values/")], [[], []]);
 });
 
+test("a deployed key loses its lease, even if it has the wanted value already", async (t) => {
+  const { deploy, client } = await start(t);
+  const lease = await client.lease({ ttl: 600 });
+  await client.put("shop/a", "old", { lease });
+  assert.ok(isComplete(await deploy({ a: "old", b: "old" })));
+  await lease.revoke();
+  assert.equal((await client.get("shop/a"))?.text, "old");
+});
+
 test("a machine that follows no changed key is in no batch", async (t) => {
   const { deploy, lines } = await start(t);
   assert.ok(isComplete(await deploy({ a: "old", b: "b2" })));

@@ -9,6 +9,7 @@ import { prefixRange, type Read } from "../core/index.ts";
 import { kindOf } from "../history/index.ts";
 import { ChangeFile } from "./change-file.ts";
 import { type ImportCounts, pairsBelow, spanOf } from "./import-plan.ts";
+import { refuseLeasedKeys } from "./leased-keys.ts";
 import { merged, pairsOf } from "./pair-streams.ts";
 
 export interface ImportQuery {
@@ -29,24 +30,27 @@ export class PartsPlan {
 
   /**
    * Fills the plan. It reads at no fixed revision, which is safe because each write is guarded by
-   * the version of its key that was read. Rejects as `read` and `ChangeFile` do.
+   * the version of its key that was read. Rejects as `read`, `ChangeFile` and
+   * `refuseLeasedKeys` do.
    */
   async compare(read: Read, query: ImportQuery): Promise<void> {
     const { folder, entries, prunes } = query;
     const ends = pairsBelow(folder, [...entries.slice(0, 1), ...entries.slice(-1)]);
     const range = prunes ? prefixRange(folder) : spanOf(ends);
     if (range === undefined) return;
+    const leasedKeys: Uint8Array[] = [];
     for await (const { before, after } of merged(pairsOf(read, range), wantedPairs(query))) {
-      const lease = before?.lease ?? 0n;
       if (after === undefined && !prunes) continue;
-      if (after === undefined && lease !== 0n) this.leased++;
+      if (before?.lease && after) leasedKeys.push(after.key);
+      else if (before?.lease) this.leased++;
       else if (before && after && equalBytes(before.value, after.value)) this.counts.unchanged++;
       else {
         this.counts[kindOf({ before, after })]++;
         if (after === undefined) await this.deletes.add({ prevKv: before });
-        else await this.puts.add({ prevKv: before, kv: { ...after, lease } });
+        else await this.puts.add({ prevKv: before, kv: after });
       }
     }
+    refuseLeasedKeys(leasedKeys);
   }
 
   /** All puts, and then all deletes. */

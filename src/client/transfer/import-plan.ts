@@ -11,6 +11,7 @@ import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
 import { prefixRange, type Read } from "../core/index.ts";
 import { type KeyChange, keyOf, kindOf } from "../history/index.ts";
 import { commitGuarded, type SendTxn } from "../recipes/index.ts";
+import { refuseLeasedKeys } from "./leased-keys.ts";
 import { list } from "./listing.ts";
 
 type Pair = Pick<api.KeyValue, "key" | "value">;
@@ -21,7 +22,7 @@ export interface Plan {
   readonly revision: number;
   /** The puts and deletes, in key order. */
   readonly changes: readonly KeyChange[];
-  /** The keys that already have the wanted value, and so are not written. */
+  /** The keys that already have the wanted value and no lease, and so are not written. */
   readonly unchanged: readonly Uint8Array[];
   /**
    * The number of keys that would be pruned, but are kept because they have a lease: such keys
@@ -66,9 +67,8 @@ export async function planImport(
   for (const pair of wanted) {
     const before = others.get(bytesToKey(pair.key));
     others.delete(bytesToKey(pair.key));
-    const lease = before?.lease ?? 0n;
-    const after = { ...pair, lease, createRevision: 0, modRevision: 0, version: 0 };
-    if (before !== undefined && equalBytes(before.value, pair.value)) unchanged.push(pair.key);
+    const after = { ...pair, lease: 0n, createRevision: 0, modRevision: 0, version: 0 };
+    if (before?.lease === 0n && equalBytes(before.value, pair.value)) unchanged.push(pair.key);
     else puts.push({ before, after });
   }
   const strays = pruned === undefined ? [] : [...others.values()];
@@ -102,15 +102,17 @@ export function haveSameChanges({ changes: a }: Plan, { changes: b }: Plan): boo
 /**
  * Makes all changes in one revision, and returns it. Resolves with undefined if another client has
  * changed the range first: then nothing was changed, and a new plan is needed. Rejects like
- * `commitGuarded`.
+ * `commitGuarded` and `refuseLeasedKeys`. Only a put can give a key a lease, so the guard against
+ * puts also notices a lease that is newer than the plan.
  *
  * A changed key needs no check that it still exists: its put has `ignoreLease`, and such a put
  * fails for a missing key.
  */
-export function commitImport(
+export async function commitImport(
   send: SendTxn,
   { range, revision, unchanged: present, changes }: Plan,
 ): Promise<number | undefined> {
+  refuseLeasedKeys(changes.filter(({ before }) => before?.lease).map(keyOf));
   return commitGuarded(send, { range, revision, present, operations: changes.map(operationOf) });
 }
 

@@ -28,7 +28,7 @@ export async function importInParts(
   const source = historyOf(ctl, client);
   const plan = new PartsPlan();
   try {
-    await plan.compare(reader(ctl, client), query);
+    await plan.compare(reader(ctl, client), query).catch(refuse);
     const report = { changes: plan.writes(), counts: plan.counts, leased: plan.leased };
     if (isDryRun) {
       await show(ctl, report, "Dry run", { keysOnly });
@@ -53,10 +53,7 @@ export async function writeParts(
 ): Promise<number | undefined> {
   const total = plan.counts.added + plan.counts.changed + plan.counts.deleted;
   if (total === 0) return undefined;
-  await checkRights(source, plan).catch((error: unknown) => {
-    if (!(error instanceof StatusError)) throw error;
-    throw new Exit(EXIT.error, `nothing was imported: ${reasonOf(error)}`);
-  });
+  await checkRights(source, plan).catch(refuse);
   ctl.err(`Writing in parts, which is not atomic. After an interruption, ${REPEAT}.\n`);
   const progress = ctl.progress("writing keys", total, String);
   let revision = 0;
@@ -82,4 +79,9 @@ export async function writeParts(
   } finally {
     progress.clear();
   }
+}
+
+function refuse(error: unknown): never {
+  if (!(error instanceof StatusError)) throw error;
+  throw new Exit(EXIT.error, `nothing was imported: ${reasonOf(error)}`);
 }

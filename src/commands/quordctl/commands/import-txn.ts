@@ -17,11 +17,7 @@ import { historyOf } from "../points.ts";
 import { failDryRun } from "../rollback/dry-run.ts";
 
 /** Codes with which a server says that it has not applied a request. */
-const REFUSALS: ReadonlySet<number> = new Set([
-  CODE.invalidArgument,
-  CODE.permissionDenied,
-  CODE.unauthenticated,
-]);
+const REFUSALS: ReadonlySet<number> = new Set([CODE.permissionDenied, CODE.unauthenticated]);
 
 const IN_PARTS = "--in-parts, which is not atomic";
 
@@ -68,13 +64,12 @@ export async function judgeDryRun(
 async function sendPlan(ctl: Ctl, send: SendTxn, plan: Plan): Promise<number | undefined> {
   let bytes = 0;
   for (const { after } of plan.changes) bytes += after ? after.key.length + after.value.length : 0;
-  if (bytes > (ctl.flags["max-request-bytes"] || SEND_BYTES_MAX))
-    throw TxnOverLimit.ofBytes(bytes, { isOwn: true });
+  if (bytes > (ctl.flags["max-request-bytes"] || SEND_BYTES_MAX)) throw TxnOverLimit.ofBytes(bytes, { isOwn: true });
   return commitImport(send, plan);
 }
 
 function explain(error: StatusError, reason: string): string {
-  if (error instanceof TxnOverLimit || wasRejected(error))
+  if (error.code === CODE.invalidArgument || wasRejected(error))
     return `nothing was imported: ${withAdvice(error)}`;
   if (REFUSALS.has(error.code)) return `nothing was imported: ${reason}`;
   return `all or nothing was imported, and it is safe to repeat the command: ${reason}`;
