@@ -80,7 +80,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     disk: { kind: "edge", imports: "base timers system files proto wal bolt" },
     "object-store": { kind: "edge", imports: "base timers system files command-line sockets tls" },
-    archive: { kind: "edge", imports: "base command-line proto object-store" },
+    archive: { kind: "edge", imports: "base files command-line proto object-store" },
   },
   state: {
     lease: { kind: "pure", imports: "base proto bolt" },

@@ -34,7 +34,7 @@ import type { Narrator } from "./people/narrator.ts";
 import { AnswerLines } from "./printers/fields.ts";
 import type { AnswerView } from "./printers/view.ts";
 
-export const SEND_BYTES_MAX = 2 * 1024 * 1024;
+const SEND_BYTES_MAX = 2 * 1024 * 1024;
 const RECEIVE_BYTES_MAX = 2 ** 31 - 1;
 
 export interface ConnectOptions {
@@ -157,7 +157,18 @@ export class Ctl {
 
   /** Standard input by lines. A password and the input after it are read from the same reader. */
   get lines(): LineReader {
-    return (this.#lines ??= new LineReader(this.io));
+    return (this.#lines ??= new LineReader(this.io, this.#linesBytesMax));
+  }
+
+  /** The lines of `txn` can take five times its request: one byte may be typed as `\x00`. */
+  get #linesBytesMax(): number {
+    return 5 * Math.max(this.sendBytesMax, SEND_BYTES_MAX);
+  }
+
+  /** The size of the largest request, by `--max-request-bytes` or its variable. Throws `Exit`. */
+  get sendBytesMax(): number {
+    this.configure();
+    return this.flags["max-request-bytes"] || SEND_BYTES_MAX;
   }
 
   get format(): Format {
@@ -297,7 +308,7 @@ export class Ctl {
       dialTimeoutMs: flags["dial-timeout"],
       keepAliveMs: flags["keepalive-time"],
       keepAliveTimeoutMs: flags["keepalive-timeout"],
-      sendBytesMax: send || SEND_BYTES_MAX,
+      sendBytesMax: this.sendBytesMax,
       receiveBytesMax: receive || RECEIVE_BYTES_MAX,
     };
   }

@@ -1,16 +1,21 @@
-import { bytesAsText, type Io } from "../../common/command-line/index.ts";
+import { bytesAsText, EXIT, Exit, type Io } from "../../common/command-line/index.ts";
+import { overLimit } from "./input.ts";
 
 /**
  * Reads standard input line by line, without the newlines. A byte that is not UTF-8 becomes a lone
- * surrogate, which `argBytes` turns back into the byte.
+ * surrogate, which `argBytes` turns back into the byte. After `bytesMax` bytes in all, reading
+ * throws `Exit`.
  */
 export class LineReader {
   readonly #chunks: AsyncIterator<string | Buffer>;
   /** Input that was read and not returned. Only the last part can have a newline. */
   #parts: Buffer[] = [];
+  readonly #bytesMax: number;
+  #bytesRead = 0;
 
-  constructor(io: Io) {
+  constructor(io: Io, bytesMax: number) {
     this.#chunks = io.stdin[Symbol.asyncIterator]();
+    this.#bytesMax = bytesMax;
   }
 
   /**
@@ -22,6 +27,9 @@ export class LineReader {
       const chunk = await this.#chunks.next();
       if (chunk.done === true) return undefined;
       this.#parts.push(Buffer.from(chunk.value));
+      this.#bytesRead += this.#parts.at(-1)!.length;
+      if (this.#bytesRead > this.#bytesMax)
+        throw new Exit(EXIT.invalidInput, overLimit("standard input", this.#bytesMax));
     }
     const last = this.#parts.pop()!;
     const end = last.indexOf(0x0a);

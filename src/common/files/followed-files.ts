@@ -1,7 +1,7 @@
 import { type Stats, statSync } from "node:fs";
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { after } from "../timers/index.ts";
-import { type ReadFile, readFileNow } from "./read-file.ts";
+import { type ReadFile, readFileInPool, readFileNow } from "./read-file.ts";
 
 /** How long callers wait for one check. After that they go on with the contents that they have. */
 export const CHECK_MS_MAX = 500;
@@ -82,7 +82,8 @@ export class FollowedFiles {
     for (const path of this.#paths) stamps.push(stampOf(await stat(path).catch(() => undefined)));
     if (stamps.join() === this.#stamp && !this.#mustRetry) return;
     const found = new Map<string, Found>();
-    for (const path of this.#paths) found.set(path, await readFile(path).catch((error) => error));
+    for (const path of this.#paths)
+      found.set(path, await readFileInPool(path).catch((error) => error));
     this.#take(stamps.join(), found);
   }
 

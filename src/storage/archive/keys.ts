@@ -1,7 +1,6 @@
 import { createHmac } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { base64ToBytes, decodeText, hexToBytes, systemErrorText } from "../../common/base/index.ts";
+import { readFileInPool, readFileNow } from "../../common/files/index.ts";
 import { ArchiveError } from "./errors.ts";
 
 export interface Key {
@@ -25,7 +24,7 @@ export function keyOf(secret: Uint8Array): Key {
 export function readKeys(path: string): Key[] {
   let text = "";
   try {
-    text = decodeText(readFileSync(path));
+    text = decodeText(readFileNow(path));
   } catch (error) {
     refuse(path, path === "" ? "its name is empty" : systemErrorText(error as Error));
   }
@@ -37,7 +36,7 @@ export function readKeys(path: string): Key[] {
  */
 export async function readKeysAgain(path: string): Promise<Key[]> {
   const failed = (error: Error): never => refuse(path, systemErrorText(error));
-  return keysIn(path, await readFile(path).then(decodeText).catch(failed));
+  return keysIn(path, await readFileInPool(path).then(decodeText).catch(failed));
 }
 
 function refuse(path: string, why: string): never {

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { promises, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
+import fs, { promises, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freshDir } from "../../../test/lib/processes.ts";
@@ -56,10 +55,10 @@ test("a change that met an error of the system is taken up at the next use", asy
   value.current();
   writeFileSync(file, "[22]");
   const tooMany = Object.assign(new Error("too many"), { code: "EMFILE", syscall: "open" });
-  t.mock.method(promises, "readFile", () => Promise.reject(tooMany), { times: 1 });
-  syncBuiltinESMExports();
+  const open = (_path: string, _flags: string, _mode: number, done: (error: Error) => void) =>
+    setImmediate(done, tooMany);
+  t.mock.method(fs, "open", open, { times: 1 });
   assert.deepEqual(await value.fresh(), [1]);
-  syncBuiltinESMExports();
   assert.deepEqual(await value.fresh(), [22]);
 });
 

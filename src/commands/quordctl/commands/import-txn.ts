@@ -11,7 +11,7 @@ import {
 import { type SendTxn, TxnOverLimit } from "../../../client/recipes/index.ts";
 import { dryRun } from "../../../client/history/index.ts";
 import { commitImport, deletesTooMany, type Plan } from "../../../client/transfer/index.ts";
-import { type Ctl, SEND_BYTES_MAX } from "../ctl.ts";
+import type { Ctl } from "../ctl.ts";
 import { commandDeadline } from "../define.ts";
 import { historyOf } from "../points.ts";
 import { failDryRun } from "../rollback/dry-run.ts";
@@ -64,7 +64,7 @@ export async function judgeDryRun(
 async function sendPlan(ctl: Ctl, send: SendTxn, plan: Plan): Promise<number | undefined> {
   let bytes = 0;
   for (const { after } of plan.changes) bytes += after ? after.key.length + after.value.length : 0;
-  if (bytes > (ctl.flags["max-request-bytes"] || SEND_BYTES_MAX)) throw TxnOverLimit.ofBytes(bytes, { isOwn: true });
+  if (bytes > ctl.sendBytesMax) throw TxnOverLimit.ofBytes(bytes, { isOwn: true });
   return commitImport(send, plan);
 }
 

@@ -1,6 +1,5 @@
-import { readFileSync } from "node:fs";
 import { readableText } from "../../../common/base/index.ts";
-import { boolFlag, EXIT, Exit, readAll } from "../../../common/command-line/index.ts";
+import { boolFlag, EXIT, Exit } from "../../../common/command-line/index.ts";
 import { formatOfName, readValueFile } from "../../../wire/key-files/index.ts";
 import { nameProblem, readPolicy } from "../../../wire/policy/index.ts";
 import {
@@ -12,6 +11,7 @@ import {
 } from "../../../client/policies/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define, defineSub } from "../define.ts";
+import { readInput } from "../input.ts";
 import { changeView, policiesView, policyView, warningsOf } from "../printers/policies.ts";
 import { orInvalid } from "./folders.ts";
 import { membersAfter, requireInForce, warn, withCaller } from "./policy-calls.ts";
@@ -127,8 +127,9 @@ async function readFields(ctl: Ctl, file: string): Promise<unknown> {
   const refuse = (problem: string): never => {
     throw new Exit(EXIT.invalidInput, `${where} is not a valid policy: ${readableText(problem)}`);
   };
-  const bytes = file === "-" ? await readAll(ctl.io) : readFileSync(file);
-  if (bytes.length > FILE_BYTES_MAX) refuse(`it has more than ${FILE_BYTES_MAX} bytes`);
+  const bytes =
+    (await readInput(ctl.io, file, FILE_BYTES_MAX)) ??
+    refuse(`it has more than ${FILE_BYTES_MAX} bytes`);
   const onDoubt = (warning: string): void => warn(ctl, [`${where}, ${warning}`]);
   const fields = orInvalid(`${where},`, () => readValueFile(bytes, formatOfName(file), onDoubt));
   const { problems } = readPolicy(fields ?? refuse("it is empty"));

@@ -1,19 +1,20 @@
 import {
   argBytes,
   boolFlag,
+  EXIT,
+  Exit,
   type FlagValues,
   GoTextError,
-  type Io,
   type Page,
   parseDurationMs,
   parseInt64,
-  readAll,
   stringFlag,
 } from "../../../common/command-line/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
 import type { Client, Deadline } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, commandDeadline, define } from "../define.ts";
+import { overLimit, RAISE_LIMIT, readInput } from "../input.ts";
 import type { AnswerLines } from "../printers/fields.ts";
 import { keyValueLines, type KeyValueStyle } from "../printers/simple.ts";
 import { messageView } from "../printers/view.ts";
@@ -47,7 +48,7 @@ date | quordctl put started`,
   },
   run: async ({ args, context: ctl }, flags) => {
     const ttlSeconds = ctl.given("ttl") ? ttlOf(flags) : undefined;
-    const request = await putRequest(args, flags, ctl);
+    const request = await putRequest(args, flags, ctl, () => pipedValue(ctl));
     const deadline = await commandDeadline(ctl);
     const { kv } = await import("../../../client/core/index.ts");
     const client = await ctl.connect();
@@ -118,20 +119,21 @@ export function putFields(lines: AnswerLines, answer: api.Nested<api.PutResponse
 const USAGE = "put command needs 1 argument and input from stdin or 2 arguments";
 
 /**
- * Reads the value from standard input if the arguments have none. Throws `Exit`, also for a value
- * that the user cannot have meant.
+ * `readValue` gives the value if the arguments have none. Throws `Exit`, also for a value that the
+ * user cannot have meant.
  */
 export async function putRequest(
   args: readonly string[],
   flags: FlagValues<typeof putFlags>,
-  { io, isEtcdctl }: Pick<Ctl, "io" | "isEtcdctl">,
+  { isEtcdctl }: Pick<Ctl, "isEtcdctl">,
+  readValue: () => Promise<Uint8Array> = () => badArgs(USAGE),
 ): Promise<Init<api.PutRequest>> {
   if (args.length === 0) badArgs(USAGE);
   const ignoreValue = flags["ignore-value"];
   if (ignoreValue && args.length > 1) {
     badArgs("put command needs only 1 argument when 'ignore-value' is set");
   }
-  const value = ignoreValue ? new Uint8Array(0) : await valueOf(args, io);
+  const value = ignoreValue ? new Uint8Array(0) : await valueOf(args, readValue);
   const mistake = isEtcdctl || ignoreValue ? undefined : putMistake(args, value, flags);
   if (mistake !== undefined) throw mistake;
   return {
@@ -144,9 +146,20 @@ export async function putRequest(
   };
 }
 
-async function valueOf(args: readonly string[], io: Io): Promise<Uint8Array> {
-  if (args.length > 1) return argBytes(args[1]!);
-  const value = await readAll(io);
+async function valueOf(
+  args: readonly string[],
+  readValue: () => Promise<Uint8Array>,
+): Promise<Uint8Array> {
+  return args.length > 1 ? argBytes(args[1]!) : readValue();
+}
+
+/** A value that is too large gets the status 1, as it does if a server refuses it. */
+async function pipedValue({ io, sendBytesMax }: Ctl): Promise<Uint8Array> {
+  const value = await readInput(io, "-", sendBytesMax);
+  if (value === undefined) {
+    const problem = overLimit("standard input", sendBytesMax);
+    throw new Exit(EXIT.error, `nothing was stored: ${problem}. ${RAISE_LIMIT}`);
+  }
   return value.length === 0 ? badArgs(USAGE) : value;
 }
 

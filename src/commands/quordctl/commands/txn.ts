@@ -1,4 +1,3 @@
-import { Readable } from "node:stream";
 import {
   boolFlag,
   type Command,
@@ -133,8 +132,7 @@ async function requestOf(
     return { requestDeleteRange: await deleteRequest(args, values as never, ctl) };
   }
   // Standard input holds the transaction, so `put` cannot read a value from it.
-  const io = { ...ctl.io, stdin: Readable.from([]) };
-  return { requestPut: await putRequest(args, values as never, { io, isEtcdctl: ctl.isEtcdctl }) };
+  return { requestPut: await putRequest(args, values as never, ctl) };
 }
 
 // --- Showing the answer ---

@@ -1,11 +1,9 @@
 /** Reads one file of `deploy`, and refuses what no machine should get. */
-import { createReadStream, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import {
   bytesToAnyText,
-  concatBytes,
   encodingOf,
   errnoText,
-  formatBytes,
   quoteText,
   type SystemError,
 } from "../../../common/base/index.ts";
@@ -13,8 +11,9 @@ import { type Advice, EXIT } from "../../../common/command-line/index.ts";
 import { KeyFileError } from "../../../wire/key-files/index.ts";
 import { fileFormatOf, syntaxProblem } from "../../../wire/policy/index.ts";
 import { readWholeFile } from "../../../wire/settings-files/index.ts";
-import { type Ctl, SEND_BYTES_MAX } from "../ctl.ts";
+import type { Ctl } from "../ctl.ts";
 import { fileProblem } from "../file-problem.ts";
+import { overLimit, RAISE_LIMIT, readInput } from "../input.ts";
 import { commandLine, fail } from "./messages.ts";
 
 /** What Git checks out in place of a large file, unless Git LFS is installed. */
@@ -32,16 +31,10 @@ export async function readDeployFile(
 ): Promise<Uint8Array> {
   const refuse = (advice: Advice): never => fail(ctl, advice, EXIT.invalidInput);
   const name = path === "-" ? "standard input" : quoteText(path);
-  const bytesMax = ctl.flags["max-request-bytes"] || SEND_BYTES_MAX;
-  const file = await readUpTo(path === "-" ? ctl.io.stdin : createReadStream(path), bytesMax).catch(
-    (error: SystemError) => refuse(readingAdvice(ctl, key, path, error)),
-  );
-  if (file.length > bytesMax) {
-    refuse([
-      `${name} is over the limit of ${formatBytes(bytesMax)}`,
-      "If it is the right file, raise --max-request-bytes of this command and of the servers.",
-    ]);
-  }
+  const file =
+    (await readInput(ctl.io, path, ctl.sendBytesMax).catch((error: SystemError) =>
+      refuse(readingAdvice(ctl, key, path, error)),
+    )) ?? refuse([overLimit(name, ctl.sendBytesMax), RAISE_LIMIT]);
   const text = bytesToAnyText(file);
   if (LFS_POINTER.test(text))
     refuse([`${name} is only a pointer of Git LFS`, "Fetch the file itself:", "$ git lfs pull"]);
@@ -66,18 +59,6 @@ export async function readDeployFile(
     ]);
   }
   return file;
-}
-
-/** Stops after the first chunk that goes beyond `bytesMax`. */
-async function readUpTo(input: NodeJS.ReadableStream, bytesMax: number): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of input) {
-    chunks.push(Buffer.from(chunk));
-    bytes += chunks.at(-1)!.length;
-    if (bytes > bytesMax) break;
-  }
-  return concatBytes(chunks);
 }
 
 function readingAdvice(ctl: Ctl, key: string, path: string, error: SystemError): Advice {
