@@ -31,6 +31,13 @@ test("a member and the tools do not load the library of regular expressions", ()
   assert.deepEqual(bundles.filter(has), ["re2js.cjs"]);
 });
 
+test("a member does not load the tables of East Asian encodings", () => {
+  const has = (name: string): boolean =>
+    readFileSync(join(import.meta.dirname, "../dist", name)).includes("jis0208");
+  const bundles = ["quordctl.main.cjs", "quord.main.cjs", "schema-thread.cjs", "testing.cjs"];
+  assert.deepEqual(bundles.filter(has), ["quordctl.main.cjs"]);
+});
+
 test("only the thread for schemas has their validator", () => {
   const has = (name: string): boolean =>
     readFileSync(join(import.meta.dirname, "../dist", name)).includes("must NOT have additional");

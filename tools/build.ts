@@ -109,6 +109,7 @@ const LICENSES = {
   yaml: "LICENSE",
   "dot-properties": "LICENSE",
   "toml-eslint-parser": "LICENSE",
+  "@exodus/bytes": "LICENSE",
   "eslint-visitor-keys": "LICENSE",
   bcryptjs: "LICENSE",
   jose: "LICENSE.md",
@@ -188,7 +189,8 @@ await bundleWith({
 });
 await bundleWith({ entryPoints: ["re2js"], outfile: "dist/re2js.cjs", sourcemap: false });
 for (const [library, file] of Object.entries(LICENSES)) {
-  copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${library}.LICENSE`);
+  const name = library.replace("@", "").replace("/", "-");
+  copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${name}.LICENSE`);
 }
 beginStep("the web page, the libraries and the start-up snapshot");
 const [page] = await Promise.all([buildConsolePage(), buildLibraries(), buildSnapshot()]);

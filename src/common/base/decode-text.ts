@@ -19,6 +19,9 @@ export class DecodeError extends Error {
   }
 }
 
+/** Throws for invalid bytes. With `isPartial`, an unfinished character at the end is left out. */
+type Decode = (bytes: Uint8Array, isPartial: boolean) => string;
+
 interface DecodeOptions {
   /** The name with which an error's message begins. */
   readonly file?: string;
@@ -26,27 +29,27 @@ interface DecodeOptions {
   readonly encoding?: string;
   /** Matches characters that count as invalid bytes, although the decoder accepts them. */
   readonly invalid?: RegExp | undefined;
+  /** Decodes `encoding` in place of `TextDecoder`. */
+  readonly decode?: Decode | undefined;
 }
 
 /**
  * The text of a file, without its byte order mark. Throws `DecodeError` for bytes that are invalid
- * in the encoding, and for NUL. Throws `RangeError` for an unknown encoding.
+ * in the encoding, and for NUL.
  */
 export function decodeText(
   bytes: Uint8Array,
-  { file, encoding = encodingOf(bytes), invalid }: DecodeOptions = {},
+  { file, encoding = encodingOf(bytes), invalid, decode = builtIn(encoding) }: DecodeOptions = {},
 ): string {
   const fail = (textBefore: string, problem: string): never => {
     throw new DecodeError(`${placeAfter(textBefore)}: ${problem}`, file);
   };
   const wrongEncoding = `the file is not in ${encoding.toUpperCase()}`;
-  const decoder = new TextDecoder(encoding, { fatal: true });
   let text: string;
   try {
-    // Without `stream`, some versions of Node.js read windows-1252 as Latin-1, and lose its €.
-    text = decoder.decode(bytes, { stream: true }) + decoder.decode();
+    text = decode(bytes, false);
   } catch {
-    return fail(textBeforeError(bytes, encoding), wrongEncoding);
+    return fail(textBeforeError(bytes, decode), wrongEncoding);
   }
   const invalidAt = invalid === undefined ? -1 : text.search(invalid);
   if (invalidAt >= 0) fail(text.slice(0, invalidAt), wrongEncoding);
@@ -55,19 +58,19 @@ export function decodeText(
   return text;
 }
 
-/**
- * The decoder's error has no position, so this bisects for the longest beginning that decodes. With
- * `stream`, the decoder holds back the bytes of an unfinished character.
- */
-function textBeforeError(bytes: Uint8Array, encoding: string): string {
+function builtIn(encoding: string): Decode {
+  return (bytes, stream) => new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream });
+}
+
+/** The decoder's error has no position, so this bisects for the longest beginning that decodes. */
+function textBeforeError(bytes: Uint8Array, decode: Decode): string {
   let text = "";
   let validLength = 0;
   let invalidLength = bytes.length + 1;
   while (invalidLength - validLength > 1) {
     const length = Math.floor((validLength + invalidLength) / 2);
-    const decoder = new TextDecoder(encoding, { fatal: true });
     try {
-      text = decoder.decode(bytes.subarray(0, length), { stream: true });
+      text = decode(bytes.subarray(0, length), true);
       validLength = length;
     } catch {
       invalidLength = length;

@@ -50,18 +50,17 @@ test("--encoding is not advised for a file with a byte order mark, which overrid
     assert.throws(() => read(options, file), /line 1, column 3: .*; save the file as UTF-8$/);
 });
 
-test("Korean and Big5 are read, but not the extensions that Node.js takes for other characters", () => {
-  assert.deepEqual(read({ encoding: "euc-kr" }, bytesOf("A=\xb9\xe6")), ["A=방"]);
-  assert.deepEqual(read({ encoding: "big5" }, bytesOf("A=\xa4\xa4")), ["A=中"]);
-  for (const [encoding, character, iconvName] of [
-    ["euc-kr", "\x8c\x63", "CP949"],
-    ["windows-949", "\x8c\x63", "CP949"],
-    ["euc-kr", "\xc1\x64", "CP949"],
-    ["big5", "\x9d\xef", "BIG5-HKSCS"],
-  ] as const) {
-    const advice = new RegExp(`line 2, column 3: .*"iconv -f ${iconvName} -t UTF-8"`);
-    assert.throws(() => read({ encoding }, bytesOf(`A=1\nB=${character}`)), advice);
-  }
+test("the encodings of East Asia are read as iconv reads them, with their extensions", () => {
+  for (const [encoding, bytes, text] of [
+    ["euc-kr", "\xb9\xe6\x8c\x63", "방똠"],
+    ["windows-949", "\xc1\x64", "햏"],
+    ["big5", "\xa4\xa4\x9d\xef", "中嘅"],
+    ["iso-2022-jp", "\x1b$BF|K\\\x1b(B", "日本"],
+    ["gb18030", "a\x81\x30\x83\x36b", "a\x9ab"],
+  ] as const)
+    assert.deepEqual(read({ name: ".env", encoding }, bytesOf(`A=${bytes}`)), [`A=${text}`]);
+  const cut = bytesOf("A=\x8c\x63\nB=\x8c");
+  assert.throws(() => read({ encoding: "euc-kr" }, cut), /line 2, column 3: .* not in EUC-KR/);
 });
 
 test("an archive is refused for what it is, whatever its name or format", () => {

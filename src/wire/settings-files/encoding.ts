@@ -1,4 +1,5 @@
 /** What is decided from the bytes of a file, before any format reads them. */
+import { createMultibyteDecoder } from "@exodus/bytes/multi-byte.js";
 import {
   bytesToAnyText,
   bytesToKey,
@@ -15,15 +16,10 @@ import { OptionError } from "./option-error.ts";
 /** The advice for a file that is not in UTF-8. */
 export const NAME_ENCODING = "name its encoding, as in --encoding=gbk, latin1 or utf-16le";
 
-/**
- * The encodings whose extensions Node.js lacks, with their names in iconv. In place of a syllable
- * of CP949 or a character of Hong Kong, its decoder fails or gives a character of `MISREAD`.
- */
-const PARTLY_KNOWN: ReadonlyMap<string, string> = new Map([
-  ["euc-kr", "CP949"],
-  ["big5", "BIG5-HKSCS"],
-]);
-const MISREAD = /[\x80-\x9f\p{Private_Use}]/u;
+/** Node.js misreads some characters of these, such as those of CP949 and of Hong Kong's Big5. */
+const MULTI_BYTE = ["big5", "euc-jp", "euc-kr", "gb18030", "gbk", "iso-2022-jp", "shift_jis"];
+/** Code pages decode the bytes that they do not assign as C1 controls, such as `81` in latin1. */
+const UNASSIGNED = /[\x80-\x9f]/;
 
 const UNPACK = "unpack it, and import each of its files";
 
@@ -68,31 +64,28 @@ export function transcode(bytes: Uint8Array, encoding: string, findings: Finding
   if (hasByteOrderMark(bytes)) return bytes;
   const asUtf8 = bytesToAnyText(bytes);
   const text = decodeAs(encoding, bytes);
-  if (text !== asUtf8 && asUtf8.isWellFormed() && !asUtf8.includes("\0"))
+  // NUL shows UTF-16 and ESC shows ISO-2022-JP, whose other bytes may all be ASCII.
+  const mayBeUtf8 = asUtf8.isWellFormed() && !asUtf8.includes("\0") && !asUtf8.includes("\x1b");
+  if (text !== asUtf8 && mayBeUtf8)
     findings.difference("the file is also valid UTF-8, with other letters: leave out --encoding");
   return textToBytes(text);
 }
 
 function decodeAs(encoding: string, bytes: Uint8Array): string {
   const name = standardName(encoding);
-  const iconvName = PARTLY_KNOWN.get(name);
+  const hasAllOfUnicode = name.startsWith("utf-") || name === "gb18030";
+  const decode = (part: Uint8Array, isPartial: boolean): string =>
+    createMultibyteDecoder(name)(part, isPartial);
   try {
-    return decodeText(bytes, { encoding, invalid: signsOfMisreading(name) });
+    return decodeText(bytes, {
+      encoding,
+      invalid: hasAllOfUnicode ? undefined : UNASSIGNED,
+      decode: MULTI_BYTE.includes(name) ? decode : undefined,
+    });
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    const orConvert =
-      iconvName === undefined ? "" : `, or convert the file with "iconv -f ${iconvName} -t UTF-8"`;
-    throw new KeyFileError(`${error.problem}: name another --encoding${orConvert}`);
+    throw new KeyFileError(`${error.problem}: name another --encoding`);
   }
-}
-
-/**
- * The characters which show that a file is not in the encoding of this standard name. Code pages
- * decode the bytes that they do not assign as C1 controls, such as `81` in windows-1252.
- */
-function signsOfMisreading(name: string): RegExp | undefined {
-  if (name.startsWith("utf-")) return undefined;
-  return PARTLY_KNOWN.has(name) ? MISREAD : /[\x80-\x9f]/;
 }
 
 /** For example `euc-kr` for `windows-949`. Throws `OptionError` for an unknown label. */
