@@ -177,7 +177,7 @@ policies: {app: {prefix: app/, maxBytes: 1KiB}}`;
     assert.match(await asOps("users: {ops: {}}"), /^Error: .* takes the role root from ops/);
     assert.match(await asOps("users: {}", "--prune"), /^Error: .* takes the role root from ops/);
     assert.match(await asOps("users: {a: {passwordFile: one}}"), /^Error: .* cannot get one/);
-    const own = await asOps("users: {ops: {roles: [root]}}");
+    const own = await asOps("users: {ops: {roles: [root], keepPassword: false}}");
     assert.match(own, /^Error: nothing was changed: the file removes the password of ops/);
   },
 
@@ -190,22 +190,26 @@ policies: {app: {prefix: app/, maxBytes: 1KiB}}`;
     const asOps = `--auth-jwt-token=${((await answer.json()) as { token: string }).token}`;
     const refusal = /^Error: nothing was changed: the file takes the role root from ops/;
     assert.match(await apply("users: {root: {}}", asOps, "--prune-users-of=root"), refusal);
-    assert.match(await apply("users: {ops: {}}", asOps), refusal);
+    assert.match(await apply("users: {ops: {keepPassword: true}}", asOps), refusal);
     assert.equal(await ctl("user list --user=ops:secret-two"), "ops\nroot\n");
   },
 
-  async "a user without a passwordFile loses its password, and can get one again"(start, kind) {
+  async "a password goes only when the file says so, and can come back"(start, kind) {
     await using member = await open(start);
     const { apply, ctl } = member;
     const withJob = (job: string) => apply(`users: {${ROOT}, job: {roles: [root], ${job}}}`);
     const asJob = () => ctl("get a --user=job:secret-two");
     await withJob("passwordFile: two");
     assert.equal(await asJob(), "");
+    assert.match(await withJob(""), /^Error: nothing was changed: .* of the user job stays/);
+    assert.equal(await withJob("keepPassword: true"), NOTHING);
+    assert.equal(await asJob(), "");
     const removal = "- user job: password\nMade 1 change\n";
-    assert.equal(await withJob(""), removal);
+    assert.equal(await withJob("keepPassword: false"), removal);
     assert.match(await asJob(), /authentication failed/);
     // etcd does not tell that the password is gone.
-    assert.equal(await withJob(""), kind === "quord" ? NOTHING : removal);
+    assert.equal(await withJob("keepPassword: false"), kind === "quord" ? NOTHING : removal);
+    if (kind === "quord") assert.equal(await withJob(""), NOTHING);
     assert.equal(await withJob("passwordFile: two"), "~ user job: password\nMade 1 change\n");
     assert.equal(await asJob(), "");
   },
@@ -227,20 +231,43 @@ policies: {app: {prefix: app/, maxBytes: 1KiB}}`;
     }
   },
 
-  async "the run that turns authentication on ends earlier passwords, and names those that stay"(
-    start,
-  ) {
+  async "the run that turns authentication on names the earlier passwords that stay"(start) {
     await using member = await open(start);
     const { apply, ctl } = member;
-    for (const name of ["root", "app", "ops", "trial"]) await ctl(`user add ${name}:old`);
+    for (const name of ["root", "app", "gone", "ops", "trial"]) await ctl(`user add ${name}:old`);
+    await ctl("user add bare --no-password");
     await ctl("user grant-role trial root");
-    const file = "users: {root: {}, app: {}, new: {}, ops: {roles: [root], passwordFile: one}}";
-    const warned = async (...flags: string[]) =>
-      (await apply(file, ...flags)).match(/(?<=^Warning: the user )\w+(?=.* its password)/gm);
-    assert.equal(await warned("--dry-run", "--prune"), null);
-    assert.deepEqual(await warned(), ["trial"]);
-    for (const name of ["root", "app", "ops"])
+    const file = `users: {root: {}, app: {keepPassword: true}, gone: {keepPassword: false},
+      bare: {}, new: {}, ops: {roles: [root], passwordFile: one}}`;
+    assert.doesNotMatch(await apply(file, "--dry-run", "--prune"), /Warning|Error/);
+    const printed = await apply(file);
+    assert.deepEqual(printed.match(/(?<=^Warning: the user )\w+(?=.* its password)/gm), ["trial"]);
+    assert.match(printed, /^Error: all changes are made, but .* of the user root stays/m);
+    for (const name of ["root", "app"])
+      assert.match(await ctl(`user get ${name} --user=${name}:old`), /^User: /);
+    for (const name of ["gone", "ops"])
       assert.match(await ctl(`get a --user=${name}:old`), /authentication failed/);
+  },
+
+  async "a root who was added by hand need not be listed, and keeps its password"(start) {
+    const bothWays: [tlsFlags: string[] | undefined, credentials: string[]][] = [
+      [["--client-cert-auth"], []],
+      [undefined, ["--user=root:old"]],
+    ];
+    for (const [tlsFlags, credentials] of bothWays) {
+      await using member = await open(start, tlsFlags);
+      const { apply, ctl } = member;
+      await ctl("user add root:old");
+      const file = "users: {app: {}}";
+      assert.match(await apply(file, "--user=root:wrong"), /^Error: .* off again.* --user/m);
+      assert.match(await apply(file, "--prune", ...credentials), /^~ authentication: on\nMade /m);
+      assert.equal(
+        await apply("users: {root: {keepPassword: true}, app: {}}", ...credentials),
+        NOTHING,
+      );
+      assert.match(await apply("users: {root: {}}", ...credentials), /^Error: nothing was changed/);
+      assert.equal(await ctl("user list --user=root:old"), "app\nroot\n");
+    }
   },
 
   async "without tokens, only a certificate counts as a way in"(start, kind) {

@@ -44,8 +44,13 @@ export interface Declaration {
 
 export interface DeclaredUser {
   readonly roles: readonly string[];
-  readonly password: string | undefined;
+  readonly password: DeclaredPassword;
 }
+
+/** `keep` and `remove` come from `keepPassword`. `unstated` is only right for a user who has none. */
+export type DeclaredPassword =
+  | { readonly kind: "set"; readonly text: string }
+  | { readonly kind: "keep" | "remove" | "unstated" };
 
 /**
  * Checks the `value` of a file, and reads the password files, whose paths begin in `folder`. Throws
@@ -139,12 +144,24 @@ function userOf(
   { name, folder }: { name: string; folder: string },
 ): DeclaredUser {
   if (name === RESCUE_USER) refuse(path, "this name is reserved");
-  const { roles, passwordFile } = fieldsOf(value, path, ["roles", "passwordFile"]);
-  const names = new Set(listOf(roles, `${path}.roles`, nameOf));
+  const fields = fieldsOf(value, path, ["roles", "passwordFile", "keepPassword"]);
+  const names = new Set(listOf(fields["roles"], `${path}.roles`, nameOf));
   if (name === ROOT) names.add(ROOT);
-  const at = `${path}.passwordFile`;
-  const file = passwordFile === undefined ? undefined : resolve(folder, nameOf(passwordFile, at));
-  return { roles: [...names], password: file && passwordOf(file, at) };
+  return { roles: [...names], password: declaredPasswordOf(fields, { path, folder }) };
+}
+
+function declaredPasswordOf(
+  { passwordFile, keepPassword }: Record<string, unknown>,
+  { path, folder }: { path: string; folder: string },
+): DeclaredPassword {
+  if (passwordFile !== undefined) {
+    if (keepPassword !== undefined) refuse(path, "expected passwordFile or keepPassword, not both");
+    const at = `${path}.passwordFile`;
+    return { kind: "set", text: passwordOf(resolve(folder, nameOf(passwordFile, at)), at) };
+  }
+  if (keepPassword === undefined) return { kind: "unstated" };
+  if (typeof keepPassword !== "boolean") refuse(`${path}.keepPassword`, "expected true or false");
+  return { kind: keepPassword ? "keep" : "remove" };
 }
 
 function passwordOf(file: string, path: string): string {

@@ -13,19 +13,23 @@ import {
   readStoredPolicy,
 } from "../../../wire/policy/index.ts";
 import { auth } from "../../../client/core/index.ts";
-import { deletePolicy } from "../../../client/policies/index.ts";
+import { type Caller, deletePolicy } from "../../../client/policies/index.ts";
 import { type Change, type Difference, shown, type Step, step } from "./change.ts";
 import { type Declaration, type DeclaredUser, RESCUE_USER, ROOT } from "./declaration.ts";
 import { ENABLING, enablingByPassword, enablingWithRescue } from "./enabling.ts";
 import { permissionChanges } from "./permissions.ts";
-import type { Stored } from "./stored.ts";
+import type { Stored, StoredUser } from "./stored.ts";
 
-/** Who runs the command. */
-export interface Operator {
-  /** Undefined without a user or a certificate, and with a token. */
-  readonly name: string | undefined;
-  /** Set if the name is that of a certificate; see `enabling.ts`. */
-  readonly rescuePassword?: string;
+/** Who runs the command. That is unknown with a token, and without any credentials. */
+export type Operator = KnownOperator | { readonly kind: "unknown"; readonly name?: undefined };
+
+export interface KnownOperator {
+  readonly kind: "certificate" | "password";
+  readonly name: string;
+  /** See `enabling.ts`. */
+  readonly rescuePassword: string;
+  /** Makes a caller that signs in anew, if the operator has a password. */
+  readonly signIn?: () => Caller;
 }
 
 export interface Situation {
@@ -46,6 +50,8 @@ export interface Plan {
   /** The deletions that `--prune` would add. */
   readonly kept: readonly Change[];
   readonly warnings: readonly string[];
+  /** The users who must have no password. That shows only when the changes have been made. */
+  readonly uncheckedUsers: readonly string[];
 }
 
 export interface PolicyWrite extends Difference {
@@ -54,8 +60,10 @@ export interface PolicyWrite extends Difference {
 }
 
 /** Makes no call. Throws `Exit` if the file cannot be applied safely. */
-export function planOf(situation: Situation): Plan {
+export function planOf(given: Situation): Plan {
+  const situation = withRoot(given);
   checkUsers(situation);
+  checkUnstatedPasswords(situation);
   checkRemovedPasswords(situation);
   checkUnknownOperator(situation);
   const { file, stored, operator } = situation;
@@ -86,8 +94,28 @@ export function planOf(situation: Situation): Plan {
     policyNames: [...(file.policies?.keys() ?? [])],
     changes,
     kept: deletions.filter((change) => !isDue(change)),
-    warnings: [...passwordWarnings(situation)],
+    warnings: [...passwordWarnings(given)],
+    uncheckedUsers: usersWithUnstated("unknown", situation),
   };
+}
+
+/** Asks the file for a decision on the passwords of these users. */
+export function unstatedPasswordsText(names: readonly string[]): string {
+  const users = `the ${names.length === 1 ? "user" : "users"} ${names.map(shown).join(", ")}`;
+  return `the file does not say whether the password of ${users} stays; write keepPassword: true to keep it, or keepPassword: false to remove it`;
+}
+
+/** Authentication needs the user root with the role root. A stored root otherwise stays as it is. */
+function withRoot(situation: Situation): Situation {
+  const { file, stored } = situation;
+  const old = stored.users.get(ROOT);
+  if (stored.isAuthEnabled || !file.users?.size || file.users.has(ROOT) || old === undefined)
+    return situation;
+  const root: DeclaredUser = {
+    roles: [...new Set([...old.roles, ROOT])],
+    password: { kind: "keep" },
+  };
+  return { ...situation, file: { ...file, users: new Map([[ROOT, root], ...file.users]) } };
 }
 
 function checkUsers(situation: Situation): void {
@@ -99,7 +127,7 @@ function checkUsers(situation: Situation): void {
     const missing = roles.find((role) => !willExist(role));
     if (missing !== undefined)
       refuse(`the user ${shown(name)} has the role ${shown(missing)}, which the file lacks`);
-    if (password !== undefined && stored.users.get(name)?.password === "none") {
+    if (password.kind === "set" && stored.users.get(name)?.password === "none") {
       refuse(
         `the user ${shown(name)} was added without a password, and cannot get one; ${howToRenew(name)}`,
       );
@@ -110,10 +138,23 @@ function checkUsers(situation: Situation): void {
     refuse(`the file takes the role root from ${shown(name)}, who applies it; apply it as root`);
 }
 
+/** Such a password was set by hand, and must stay, or by an earlier file, and must go. */
+function checkUnstatedPasswords(situation: Situation): void {
+  const names = usersWithUnstated("other", situation);
+  if (names.length > 0) refuse(unstatedPasswordsText(names));
+}
+
+function usersWithUnstated(found: StoredUser["password"], { file, stored }: Situation): string[] {
+  return [...(file.users ?? [])]
+    .filter(([, { password }]) => password.kind === "unstated")
+    .map(([name]) => name)
+    .filter((name) => stored.users.get(name)?.password === found);
+}
+
 function checkRemovedPasswords(situation: Situation): void {
   const { file, stored } = situation;
   for (const [name, { password }] of file.users ?? []) {
-    const isRemoved = password === undefined && stored.users.get(name)?.password === "other";
+    const isRemoved = password.kind === "remove" && stored.users.get(name)?.password === "other";
     if (!isRemoved || !mayNeedPassword(name, situation)) continue;
     refuse(
       `the file removes the password of ${shown(name)}, which could lock you out; give the user a passwordFile, or apply the file with an administrator's certificate and without --user`,
@@ -126,7 +167,7 @@ function checkUnknownOperator(situation: Situation): void {
   const { file, stored, operator } = situation;
   if (!stored.isAuthEnabled || operator.name !== undefined) return;
   for (const [name, { password }] of file.users ?? [])
-    if (password !== undefined && willAdminister(name, situation)) return;
+    if (password.kind === "set" && willAdminister(name, situation)) return;
   for (const [name, { roles }] of stored.users) {
     if (name === RESCUE_USER || !roles.includes(ROOT) || willAdminister(name, situation)) continue;
     refuse(
@@ -138,7 +179,7 @@ function checkUnknownOperator(situation: Situation): void {
 /** A token has no name, so any administrator's password may be the one that gets it. */
 function mayNeedPassword(name: string, situation: Situation): boolean {
   const { operator } = situation;
-  if (operator.rescuePassword !== undefined) return false;
+  if (operator.kind === "certificate") return false;
   return operator.name === undefined ? willAdminister(name, situation) : operator.name === name;
 }
 
@@ -148,7 +189,8 @@ function* passwordWarnings(situation: Situation): Iterable<string> {
   if (stored.isAuthEnabled || !file.users?.size) return;
   for (const name of stored.users.keys()) {
     if (file.users.has(name) || name === RESCUE_USER || !willAdminister(name, situation)) continue;
-    yield `the user ${shown(name)} has the role root, and keeps its password if it has one; list the user in the file, or add --prune`;
+    const advice = `list the user in the file${name === ROOT ? "" : ", or add --prune"}`;
+    yield `the user ${shown(name)} has the role root, and keeps its password if it has one; to change that, ${advice}`;
   }
 }
 
@@ -181,14 +223,21 @@ function safeEnabling(situation: Situation): Change {
     );
   }
   for (const [name, { roles, password }] of users)
-    if (roles.includes(ROOT) && password !== undefined)
-      return enablingByPassword({ name, password });
-  const { name = "", rescuePassword } = situation.operator;
-  if (rescuePassword !== undefined && willAdminister(name, situation))
-    return enablingWithRescue(rescuePassword);
+    if (roles.includes(ROOT) && password.kind === "set")
+      return enablingByPassword({ name, password: password.text });
+  const { operator } = situation;
+  if (operator.kind !== "unknown" && mayGetIn(operator, situation))
+    return enablingWithRescue(operator.rescuePassword, operator.signIn);
   return refuse(
-    "authentication would lock root out; give root a passwordFile, or apply the file with root's certificate and without --user",
+    "authentication would lock root out; give root a passwordFile, or apply the file with root's certificate, or with a password that root already has in --user",
   );
+}
+
+/** Whether the operator's credentials can be an administrator's after the changes. */
+function mayGetIn({ kind, name }: KnownOperator, situation: Situation): boolean {
+  const { file, stored } = situation;
+  const keepsPassword = stored.users.has(name) && file.users?.get(name)?.password.kind !== "remove";
+  return willAdminister(name, situation) && (kind === "certificate" || keepsPassword);
 }
 
 function newRoles({ file, stored }: Situation): Change[] {
@@ -207,8 +256,9 @@ function userChanges(name: string, { roles, password }: DeclaredUser, stored: St
   const granting = (role: string): Change => change("add", `role ${shown(role)}`, grant(role));
   const revoking = (role: string): Change =>
     change("remove", `role ${shown(role)}`, step(auth.userRevokeRole, { name, role }));
-  const noPassword = password === undefined;
-  const add = step(auth.userAdd, { name, password: password ?? "", options: { noPassword } });
+  const noPassword = password.kind !== "set";
+  const text = noPassword ? "" : password.text;
+  const add = step(auth.userAdd, { name, password: text, options: { noPassword } });
   const old = stored.users.get(name);
   if (old === undefined) {
     const detail = noPassword ? "without a password" : "with a password";
@@ -216,12 +266,13 @@ function userChanges(name: string, { roles, password }: DeclaredUser, stored: St
   }
   const granted = roles.filter((role) => !old.roles.includes(role)).map(granting);
   const revoked = old.roles.filter((role) => !roles.includes(role)).map(revoking);
+  if (password.kind === "keep" || password.kind === "unstated") return { granted, revoked };
   if (old.password !== "other" && old.password !== "unknown") return { granted, revoked };
   // Members ignore a new password for a user who was added without one. While authentication is off
   // that cannot be detected, but then nobody loses a right if the user is added anew. A change to
   // an empty password stores an empty hash, which matches nothing.
   const steps = stored.isAuthEnabled
-    ? [step(auth.userChangePassword, { name, password: password ?? "" })]
+    ? [step(auth.userChangePassword, { name, password: text })]
     : [step(auth.userDelete, { name }), add, ...roles.map(grant)];
   const action = noPassword ? "remove" : "change";
   return { granted, revoked, password: [change(action, "password", ...steps)] };

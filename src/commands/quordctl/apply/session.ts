@@ -7,7 +7,7 @@ import type { Caller } from "../../../client/policies/index.ts";
 import type { Connection, Ctl } from "../ctl.ts";
 import { type Declaration, RESCUE_USER, ROOT } from "./declaration.ts";
 import { RESCUE, rescuePassword } from "./enabling.ts";
-import type { Operator } from "./plan.ts";
+import type { KnownOperator, Operator } from "./plan.ts";
 import { readStored, type Stored } from "./stored.ts";
 
 export interface Session {
@@ -38,42 +38,53 @@ export async function withSession(
   const forks: Client[] = [];
   const signedIn = (name: string, password: string): Session => {
     forks.push(first.fork({ username: name, password, token: "" }));
-    return sessionOf(forks.at(-1)!, { name });
+    return sessionOf(forks.at(-1)!, byPassword(name, password));
+  };
+  const byPassword = (name: string, password: string): Operator => {
+    const signIn = (): Caller => signedIn(name, password).caller;
+    return { kind: "password", name, rescuePassword: rescuePassword(password), signIn };
   };
   const connection = await ctl.connection();
-  let session = sessionOf(first, operatorOf(connection));
+  const { username, password: given = "" } = connection.credentials;
+  const byFlags = username === undefined ? byCertificate(connection) : byPassword(username, given);
+  let session = sessionOf(first, byFlags);
   try {
     const stored = await readStored(session.caller, file).catch((error: unknown) => {
-      const name = connection.credentials.username ?? ROOT;
+      const name = username ?? ROOT;
       const password = file.users?.get(name)?.password;
-      if (!isDenied(error) || password === undefined) throw error;
-      session = signedIn(name, password);
+      if (!isDenied(error) || password?.kind !== "set") throw error;
+      session = signedIn(name, password.text);
       return readStored(session.caller, file);
     });
     await work(session, stored);
   } catch (error) {
-    const password = session.operator.rescuePassword;
-    if (!isDryRun && password !== undefined && isDenied(error))
-      await rescue(signedIn(RESCUE_USER, password));
+    const { operator } = session;
+    if (!isDryRun && operator.kind !== "unknown" && isDenied(error))
+      await rescue(signedIn(RESCUE_USER, operator.rescuePassword), operator);
     throw error;
   } finally {
     for (const fork of forks) fork.close();
   }
 }
 
-function operatorOf({ credentials, tls }: Connection): Operator {
+/** A token counts before a certificate, and has no name. */
+function byCertificate({ credentials, tls }: Connection): Operator {
   const { certificate = "", key } = tls?.current() ?? {};
   const [leaf] = pemBlocks(certificate);
-  const hasToken = (credentials.username ?? credentials.token) !== undefined;
-  if (hasToken || leaf === undefined || key === undefined) return { name: credentials.username };
-  return {
-    name: parseCertificate(leaf.der).subject.commonName,
-    rescuePassword: rescuePassword(key),
-  };
+  if (credentials.token !== undefined || leaf === undefined || key === undefined)
+    return { kind: "unknown" };
+  const name = parseCertificate(leaf.der).subject.commonName;
+  return { kind: "certificate", name, rescuePassword: rescuePassword(key) };
 }
 
+const WHY_REFUSED = {
+  certificate:
+    "the cluster does not take this certificate for a user; start the members with --client-cert-auth and connect without a proxy",
+  password: "the cluster has refused the password of --user; correct it",
+} as const;
+
 /** Returns if the temporary user does not exist. Otherwise turns authentication off, and throws. */
-async function rescue({ caller }: Session): Promise<void> {
+async function rescue({ caller }: Session, { kind }: KnownOperator): Promise<void> {
   try {
     for (const step of RESCUE) await step(caller);
   } catch (error) {
@@ -82,7 +93,7 @@ async function rescue({ caller }: Session): Promise<void> {
   }
   throw new Exit(
     EXIT.error,
-    "authentication is off again, because the cluster does not take this certificate for a user; start the members with --client-cert-auth and connect without a proxy, or give root a passwordFile",
+    `authentication is off again, because ${WHY_REFUSED[kind]}, or give root a passwordFile`,
   );
 }
 

@@ -4,7 +4,7 @@ import type { Policy } from "../../../wire/policy/index.ts";
 import { type api, CODE } from "../../../wire/proto/index.ts";
 import { AUTHENTICATE, asStatusError, auth, insight } from "../../../client/core/index.ts";
 import { type Caller, listPolicies } from "../../../client/policies/index.ts";
-import type { Declaration } from "./declaration.ts";
+import type { Declaration, DeclaredPassword } from "./declaration.ts";
 
 export interface Stored {
   readonly isAuthEnabled: boolean;
@@ -21,7 +21,7 @@ export interface StoredUser {
   readonly roles: readonly string[];
   /**
    * How the password compares with the file's. Only a sign-in tells, so it is `unknown` while
-   * authentication is off, and for a user whom the file does not declare. `none`: the user was
+   * authentication is off, and for a user whose password the file leaves alone. `none`: the user was
    * added without a password, and cannot get one. `removed`: neither the user nor the file has one.
    */
   readonly password: "same" | "other" | "none" | "removed" | "unknown";
@@ -44,7 +44,7 @@ export async function readStored(caller: Caller, file: Declaration): Promise<Sto
       const user = isAuthEnabled ? file.users?.get(name) : undefined;
       users.set(name, {
         roles: (await caller.call(auth.userGet, { name })).roles,
-        password: user ? await passwordOf(caller, name, user.password) : "unknown",
+        password: user ? await readPassword(caller, name, user.password) : "unknown",
       });
     }
   }
@@ -67,16 +67,20 @@ async function askForTokens(caller: Caller): Promise<Stored["certificatesOnly"]>
 }
 
 /**
- * Without a `password`, a wrong one shows whether the user can have any. An empty one then shows
- * whether it was removed. etcd does not tell that, so there each run removes the password again.
+ * Needs authentication to be on, but no rights.
+ *
+ * If the file sets no password, a wrong one shows whether the user can have any. An empty one then
+ * shows whether it was removed. etcd does not tell that, so there it counts as another password.
  */
-async function passwordOf(
+export async function readPassword(
   caller: Caller,
   name: string,
-  password: string | undefined,
+  declared: DeclaredPassword,
 ): Promise<StoredUser["password"]> {
-  const found = await compare(caller, name, password ?? randomUUID());
-  if (password !== undefined || found !== "other") return found;
+  if (declared.kind === "keep") return "unknown";
+  if (declared.kind === "set") return compare(caller, name, declared.text);
+  const found = await compare(caller, name, randomUUID());
+  if (found !== "other") return found;
   return (await compare(caller, name, "")) === "none" ? "removed" : "other";
 }
 

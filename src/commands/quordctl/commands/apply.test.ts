@@ -24,6 +24,8 @@ test("a wrong file is refused with its field, before any call and without its va
     ["users: {root: {password: hunter2}}", /"password" is none of roles, passwordFile/],
     ["users: {root: {password:hunter2}}", /"password" needs a colon and a space/],
     ["users: {a: {passwordFile: /no/such}}", /users.a.passwordFile: open \/no\/such: no such/],
+    ["users: {a: {keepPassword: hunter2}}", /users.a.keepPassword: expected true or false/],
+    ["users: {a: {keepPassword: true, passwordFile: a}}", /users.a: .* not both/],
     ["users: {a: {roles: [7]}}", /users.a.roles, item 1: .* quotes/],
     ['users: {"\\e[2J": 1}', /^[ -~]+\n$/],
     ["users:\n  a:\n  a:", /line 3.* line 2 already/],

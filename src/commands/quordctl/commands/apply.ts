@@ -13,8 +13,9 @@ import {
 import { type Difference, lineOf, shown } from "../apply/change.ts";
 import { type Declaration, readDeclaration } from "../apply/declaration.ts";
 import { LOCKED_OUT } from "../apply/enabling.ts";
-import { type Plan, planOf } from "../apply/plan.ts";
+import { type Plan, planOf, unstatedPasswordsText } from "../apply/plan.ts";
 import { isDenied, type Session, withSession } from "../apply/session.ts";
+import { readPassword } from "../apply/stored.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { warningsOf } from "../printers/policies.ts";
@@ -37,9 +38,9 @@ The file is YAML or JSON; - is standard input. It has any of these sections:
     shop: {prefix: shop/, maxBytes: 64MiB}
 
 The command prints the difference, and then makes the changes. If the file has
-users, it turns authentication on last. A user without a passwordFile loses its
-password, and signs in with a certificate. After an interruption, run the
-command again.`,
+users, it turns authentication on last. A new user without a passwordFile signs
+in with a certificate. If a listed user has a password and no passwordFile, write
+keepPassword: true or false. After an interruption, run the command again.`,
   example: `
 echo 'roles: {shop: {readWrite: [shop/]}}' > access.yaml
 quordctl apply access.yaml --dry-run
@@ -69,6 +70,7 @@ quordctl apply access.yaml`,
         const onNext = (next: Difference): void => void (current = next);
         const members = isDryRun ? [] : await carryOut(ctl, session, plan, onNext);
         if (ctl.format === "simple") ctl.out(`${summaryOf(plan, { isDryRun })}\n`);
+        if (!isDryRun) await requireNoPasswords(session, plan.uncheckedUsers);
         requireInForce("the file's policies are", members);
       });
     } catch (error) {
@@ -125,6 +127,15 @@ async function carryOut(
     for (const step of change.steps) await step(caller);
   }
   return members;
+}
+
+/** Throws `Exit` as the next run would, so that no forgotten password goes unnoticed. */
+async function requireNoPasswords({ caller }: Session, users: readonly string[]): Promise<void> {
+  const names: string[] = [];
+  for (const name of users)
+    if ((await readPassword(caller, name, { kind: "unstated" })) === "other") names.push(name);
+  if (names.length > 0)
+    throw new Exit(EXIT.error, `all changes are made, but ${unstatedPasswordsText(names)}`);
 }
 
 function showPlan(ctl: Ctl, plan: Plan, { isDryRun }: { isDryRun: boolean }): void {
