@@ -93,9 +93,10 @@ auth:
   # shop: {roles: [shop]} gets the secret RELEASE-quord-user-shop-tls. A user may also have:
   #   passwordSecret: NAME     a secret of yours with the entry `password`
   #   generatePassword: true   makes the secret RELEASE-quord-user-shop-password
+  #   keepPassword: true       keeps a password that was set by hand; false removes it
   #   certificate: true        by default, only a user without a password gets one
   # A program that speaks JSON to /v3/, as Patroni does, needs a password and a certificate.
-  # A blank entry is no user: write root: {}. A user that you remove here is deleted, except root.
+  # A blank entry is no user: write shop: {}. A user that you remove here is deleted, except root.
   users: {}
   # Also deletes the other users, and the roles and policies, that the values do not name.
   prune: false

@@ -104,7 +104,7 @@ function checkAccessFile(objects: readonly Manifest[]): void {
     roles: { ...PRODUCTION.auth.roles, "helm-chart": {} },
     policies: PRODUCTION.policies,
     users: {
-      root: {},
+      root: { keepPassword: true },
       "Shop: EU": { roles: ["shop", "helm-chart"] },
       alice: { roles: ["root", "helm-chart"], passwordFile: "/etc/quord/user-alice/password" },
       bob: { roles: ["helm-chart"], passwordFile: "/etc/quord/user-bob/password" },

@@ -16,6 +16,17 @@ helm-chart
 {{- if or $hadJob $isBack (not (include "quord.seesCluster" .)) }}{{ include "quord.hasRoot" . }}{{ end -}}
 {{- end }}
 
+{{/*
+Not empty if the last Job was to set or to remove the password of a user. That password is the
+chart's, and goes with its secret. Takes (list $ USER).
+*/}}
+{{- define "quord.hasSetPassword" -}}
+{{- $ := first . -}}
+{{- $applied := lookup "v1" "ConfigMap" $.Release.Namespace (print (include "quord.name" $) "-apply") -}}
+{{- $user := dig "data" "access.json" "{}" $applied | fromJson | dig "users" (last .) dict -}}
+{{- if or $user.passwordFile (not (dig "keepPassword" true $user)) }}true{{ end -}}
+{{- end }}
+
 {{/* The Job's pod. Takes (list $ SECRETS), where SECRETS names each holder's secret with a password. */}}
 {{- define "quord.applyPod" -}}
 {{- $ := first . -}}

@@ -26,6 +26,10 @@ data:
 {{- if $secret }}
 {{- $_ := set $passwordSecrets $holder $secret }}
 {{- $_ := set $entry "passwordFile" (print "/etc/quord/" $holder "/password") }}
+{{- else if hasKey $settings "keepPassword" }}
+{{- $_ := set $entry "keepPassword" $settings.keepPassword }}
+{{- else if include "quord.hasSetPassword" (list $ $user) }}
+{{- $_ := set $entry "keepPassword" false }}
 {{- end }}
 {{- $_ := set $users $user $entry }}
 {{- end }}
@@ -33,7 +37,7 @@ data:
 {{- $file := dict }}
 {{- $roles := deepCopy ($auth.roles | default dict) }}
 {{- if $users }}
-{{- $_ := set $users "root" ($users.root | default dict) }}
+{{- $_ := set $users "root" ($users.root | default (dict "keepPassword" true)) }}
 {{- $_ := set $roles $mark dict }}
 {{- else if include "quord.mayHaveMadeUsers" . }}
 {{- $_ := set $file "users" dict }}

@@ -22,6 +22,9 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- if not (include "quord.hasRoot" $) }}
 {{- fail "auth.users needs tls.enabled, and tls.existingAdminSecret beside tls.existingSecret: the chart's own pods sign in with root's certificate" }}
 {{- end }}
+{{- if and (hasKey $settings "keepPassword") (or $settings.passwordSecret $settings.generatePassword) }}
+{{- fail (printf "the user %q gets its password from a secret, so leave out its keepPassword" $user) }}
+{{- end }}
 {{- range $settings.roles }}
 {{- if not (or (eq . "root") (hasKey (include "quord.withoutNulls" $.Values.auth.roles | fromJson) .)) }}
 {{- fail (printf "the user %q has the role %q, which is not in auth.roles" $user .) }}
