@@ -9,13 +9,14 @@ import { say } from "../../lib/cluster/command.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { eventually } from "../../lib/until.ts";
 import { ApiServer } from "./api-server.ts";
+import { checkFailedTries, checkFounding, checkRefusedInstall } from "./founding.ts";
 import { CHART, render } from "./helm.ts";
 import { checkAuthority, checkOldVolume, checkRecovery } from "./refusals.ts";
 import { podsOf, Release } from "./release.ts";
 import { checkRendered, ISSUED, PRODUCTION } from "./rendered.ts";
 import {
-  checkFounding,
   checkLastingSettings,
+  checkPasswords,
   checkPodsDown,
   checkPostRenderer,
 } from "./upgrades.ts";
@@ -83,6 +84,7 @@ const MISTAKES: readonly (readonly [values: object, message: RegExp])[] = [
   [{ restore: { from: "s3://bucket/old", snapshot: "/old.db" } }, /either/],
   [{ auth: { users: { shop: { roles: ["shpo"] } } } }, /"shpo", which is not in auth.roles/],
   [{ auth: { users: { shop: { password: "secret" } } } }, /password/],
+  [{ auth: { users: { shop: { passwordSecret: "a", keepPassword: true } } } }, /leave out/],
   [{ auth: { users: { shop: {} } }, tls: { enabled: false } }, /needs tls.enabled/],
   [{ auth: { roles: { "helm-chart": {} } } }, /Choose another name/],
   [{ prometheusRule: { enabled: true } }, /needs serviceMonitor/],
@@ -122,7 +124,10 @@ export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Pr
     await checkLastingSettings(server);
     await checkRecovery(server);
     await checkFounding(server);
+    await checkRefusedInstall(server);
+    await checkPasswords(server);
     if (isQuick) return;
+    await checkFailedTries(server);
     await checkUpgrades(await Release.prepare(server, "upgrades"));
     for (const check of [checkOldVolume, checkAuthority]) await check(server);
   }, GATES);

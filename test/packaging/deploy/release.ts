@@ -49,10 +49,16 @@ export class Release {
   }
 
   /** Installs, or changes some values and keeps the others. Gives the notes, or throws a refusal. */
-  apply(values: object, chart = CHART, flag = "--reuse-values"): string {
+  apply(values: object, chart = CHART, flags = "--reuse-values"): string {
     const words = ["upgrade", "--install", this.#name, chart, `--namespace=${this.#namespace}`];
     // The server checks each field in any case. helm's own check would double the CPU time.
-    return helm([...words, flag, "--disable-openapi-validation"], values, this.#server.kubeconfig);
+    words.push(...flags.split(" "), "--disable-openapi-validation");
+    return helm(words, values, this.#server.kubeconfig);
+  }
+
+  uninstall(): void {
+    const words = ["uninstall", this.#name, `--namespace=${this.#namespace}`];
+    helm(words, undefined, this.#server.kubeconfig);
   }
 
   rollBack(revision: number): void {
@@ -90,6 +96,10 @@ export class Release {
     return Object.fromEntries(secrets.map(({ metadata, data }) => [metadata.name, data]));
   }
 
+  async configMap(name: string): Promise<Data> {
+    return JSON.parse(await this.#server.call("GET", `${this.#core}/configmaps/${name}`)).data;
+  }
+
   async secret(name: string): Promise<Data> {
     return JSON.parse(await this.#server.call("GET", `${this.#core}/secrets/${name}`)).data;
   }
@@ -115,6 +125,13 @@ export class Release {
   async finishJob(name: string): Promise<void> {
     const path = `/apis/batch/v1/namespaces/${this.#namespace}/jobs/${name}/status`;
     await this.#server.call("PATCH", path, { status: { succeeded: 1 } });
+  }
+
+  /** Without controllers, only a deletion in the background ends at once. */
+  async deleteWorkload(kind: "jobs" | "statefulsets", name: string): Promise<void> {
+    const group = kind === "jobs" ? "batch" : "apps";
+    const path = `/apis/${group}/v1/namespaces/${this.#namespace}/${kind}/${name}`;
+    await this.#server.call("DELETE", path, { propagationPolicy: "Background" });
   }
 
   async deleteSecret(name: string): Promise<void> {

@@ -18,25 +18,24 @@ export async function checkPostRenderer(server: ApiServer): Promise<void> {
   say("a release upgrades although a post-renderer has changed its selector");
 }
 
-/** No pod is ready here, as before the first start, and as after the loss of all volumes. */
-export async function checkFounding(server: ApiServer): Promise<void> {
-  const release = await Release.prepare(server, "founding");
-  const jobsAfter = async (values: object): Promise<string[]> => {
-    release.apply(values);
-    const names = (await release.workloads()).map(({ metadata }) => metadata.name);
-    return names.filter((name) => name.includes("-found-"));
+export async function checkPasswords(server: ApiServer): Promise<void> {
+  const release = await Release.prepare(server, "passwords");
+  const usersAfter = async (users: object): Promise<unknown> => {
+    release.apply({ auth: { users } }, CHART, "--reset-values");
+    return JSON.parse((await release.configMap("store-quord-apply"))["access.json"]!).users;
   };
-  assert.deepEqual(await jobsAfter({ replicas: 0 }), []);
-  assert.equal((await jobsAfter({ replicas: 3 })).length, 1);
-  const [job] = await jobsAfter(NEXT);
-  assert.ok((await release.services()).includes("store-quord-founding"));
-  await release.finishJob(job!);
-  for (const tag of ["third", "fourth"]) assert.deepEqual(await jobsAfter({ image: { tag } }), []);
-  say("upgrades let the members found a cluster until one has answered, and never again");
-  release.rollBack(2);
-  assert.deepEqual(await release.services(), ["store-quord", "store-quord-members"]);
-  assert.deepEqual(await jobsAfter(NEXT), []);
-  say("a rollback runs the Job again, but its pod gets no name");
+  await usersAfter({ job: { generatePassword: true } });
+  const roles = ["helm-chart"];
+  // The Job of the first upgrade may not have run before the second.
+  for (let upgrades = 0; upgrades < 2; upgrades++) {
+    assert.deepEqual(await usersAfter({ job: {}, app: {}, old: { keepPassword: true } }), {
+      root: { keepPassword: true },
+      job: { roles, keepPassword: false },
+      app: { roles },
+      old: { roles, keepPassword: true },
+    });
+  }
+  say("the chart removes only the passwords that it has set");
 }
 
 export async function checkPodsDown(server: ApiServer): Promise<void> {

@@ -28,3 +28,76 @@ spec:
   volumes: {{- include "quord.certificateVolume" (list . "admin") | nindent 4 }}
       {{- end }}
 {{- end }}
+
+{{/* All founding Jobs as a JSON list, also those that an earlier installation has left behind. */}}
+{{- define "quord.foundingJobs" }}
+{{- $jobs := list }}
+{{- range (lookup "batch/v1" "Job" .Release.Namespace "").items }}
+{{- if eq (dig "spec" "template" "spec" "subdomain" "" .) (print (include "quord.name" $) "-founding") }}
+{{- $jobs = append $jobs . }}
+{{- end }}
+{{- end }}
+{{- toJson $jobs }}
+{{- end }}
+
+{{/*
+Whether the members may found a cluster: "due", "over", or "unknown" if the objects do not tell.
+Founding is due from the installation until a cluster has answered.
+*/}}
+{{- define "quord.foundingState" }}
+{{- $file := lookup "v1" "ConfigMap" .Release.Namespace (print (include "quord.name" .) "-members") }}
+{{- $isReady := false }}
+{{- range until (include "quord.listed" . | int) }}
+{{- if include "quord.isReady" (list $ .) }}{{ $isReady = true }}{{ end }}
+{{- end }}
+{{- if include "quord.adopted" . }}over
+{{- else if not $file }}due
+{{- else if $isReady }}over
+{{- else }}{{ include "quord.foundingStateOfJobs" (list . $file.metadata.creationTimestamp) }}
+{{- end }}
+{{- end }}
+
+{{/* The state while no member is ready. Takes (list $ TIME), where TIME is that of the installation. */}}
+{{- define "quord.foundingStateOfJobs" }}
+{{- $ := first . }}
+{{- $installedAt := last . }}
+{{- $name := include "quord.name" $ }}
+{{- $service := lookup "v1" "Service" $.Release.Namespace (print $name "-founding") }}
+{{- $previous := sub $.Release.Revision 1 }}
+
+{{- $hasAnswered := false }}
+{{- $waitingRevisions := list }}
+{{- range include "quord.foundingJobs" $ | fromJsonArray }}
+{{- if lt .metadata.creationTimestamp $installedAt }}
+{{- else if dig "status" "succeeded" 0 . }}{{ $hasAnswered = true }}
+{{- else }}{{ $waitingRevisions = append $waitingRevisions (dig "metadata" "annotations" "quord/revision" "" .) }}
+{{- end }}
+{{- end }}
+
+{{- /* Whether a failure of Helm can explain that the Job or the Service is missing. */}}
+{{- $mayBeUnfinished := true }}
+{{- if $service }}
+{{- $revision := dig "metadata" "annotations" "quord/revision" $previous $service }}
+{{- $mayBeUnfinished = not (has (include "quord.helmStatus" (list $ $revision)) (list "deployed" "superseded")) }}
+{{- else if $waitingRevisions }}
+{{- $mayBeUnfinished = eq (include "quord.helmStatus" (list $ $previous)) "failed" }}
+{{- else }}
+{{- range untilStep 1 (max $.Release.Revision 2 | int) 1 }}
+{{- if ne (include "quord.helmStatus" (list $ .)) "failed" }}{{ $mayBeUnfinished = false }}{{ break }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $hasMembers := lookup "apps/v1" "StatefulSet" $.Release.Namespace $name | dig "spec" "replicas" 0 }}
+
+{{- if $hasAnswered }}over
+{{- else if and $service $waitingRevisions }}due
+{{- /* The hook was skipped. A Job that a rollback has made again is of an earlier revision. */}}
+{{- else if has (toString $previous) $waitingRevisions }}due
+{{- /* Without members there is no Job. */}}
+{{- else if eq (dig "metadata" "annotations" "quord/replicas" "" $service) "0" }}due
+{{- /* An upgrade has deleted the Service, or somebody the Job, as tools do with finished ones. */}}
+{{- else if not $mayBeUnfinished }}over
+{{- else if or $.Release.IsInstall (not $hasMembers) }}due
+{{- else if or ($.Values.recovery).survivor $.Values.expectedClusterId }}over
+{{- else }}unknown
+{{- end }}
+{{- end }}

@@ -1,7 +1,7 @@
 {{- /*
 Members that have all lost their volumes look like new ones. So they found a cluster only while the
 name of this Job's pod resolves. That needs the Job, which ends when a cluster answers, and the
-Service, which the first upgrade after that deletes. A Job that was deleted counts as finished.
+Service, which the first upgrade after that deletes.
 
 The Service is a hook, because `helm rollback` brings back all other objects, and runs the Job again.
 Where helm cannot see the cluster, it is no hook, and the Job's name changes only with its pod.
@@ -9,20 +9,11 @@ Where helm cannot see the cluster, it is no hook, and the Job's name changes onl
 {{- $name := include "quord.name" . }}
 {{- $namespace := .Release.Namespace }}
 {{- $service := lookup "v1" "Service" $namespace (print $name "-founding") }}
-{{- $isDue := false }}
-{{- if not (lookup "v1" "ConfigMap" $namespace (print $name "-members")) }}
-{{- $isDue = true }}
-{{- else if $service }}
-{{- $isDue = eq (dig "metadata" "annotations" "quord/replicas" "" $service) "0" }}
-{{- range (lookup "batch/v1" "Job" $namespace "").items }}
-{{- $isFounding := eq (dig "spec" "template" "spec" "subdomain" "" .) $service.metadata.name }}
-{{- if and $isFounding (not (dig "status" "succeeded" 0 .)) }}{{ $isDue = true }}{{ end }}
+{{- $state := include "quord.foundingState" . }}
+{{- if eq $state "unknown" }}
+{{- fail (printf "no member is ready, and after the failure of helm the chart cannot tell whether a cluster has existed. Run `helm uninstall %s --namespace %s`, which keeps the volumes, and install again: if all volumes are empty, the members then found a new cluster. If a cluster has lost its data, see \"Restoring\" in docs/guides/kubernetes.md" .Release.Name $namespace) }}
 {{- end }}
-{{- range until (include "quord.listed" . | int) }}
-{{- if include "quord.isReady" (list $ .) }}{{ $isDue = false }}{{ end }}
-{{- end }}
-{{- end }}
-{{- if include "quord.adopted" . }}{{ $isDue = false }}{{ end }}
+{{- $isDue := eq $state "due" }}
 
 {{- if or $isDue $service }}
 apiVersion: v1
@@ -32,6 +23,7 @@ metadata:
   annotations:
     quord/replicas: {{ int .Values.replicas | quote }}
     {{- if include "quord.seesCluster" . }}
+    quord/revision: {{ quote .Release.Revision }}
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation{{ if not $isDue }},hook-succeeded{{ end }}
     {{- end }}
@@ -44,9 +36,13 @@ spec:
 
 {{- if and $isDue .Values.replicas }}
 {{- $pod := include "quord.foundingPod" . }}
-{{- $job := print (trunc 48 $name) "-found-" (list .Release.Revision $pod | toJson | sha256sum | trunc 8) }}
+{{- $run := list .Release.Revision $pod }}
+{{- /* Helm would adopt a finished Job of the same name that an earlier installation has left. */}}
+{{- range include "quord.foundingJobs" . | fromJsonArray }}{{ $run = append $run .metadata.uid }}{{ end }}
+{{- $job := print (trunc 48 $name) "-found-" (toJson $run | sha256sum | trunc 8) }}
 ---
 {{- $metadata := include "quord.metadata" (list . "founding" "") | fromYaml }}
+{{- $_ := set $metadata "annotations" (dict "quord/revision" (toString .Release.Revision)) }}
 apiVersion: batch/v1
 kind: Job
 metadata: {{- set $metadata "name" $job | toYaml | nindent 2 }}
