@@ -66,6 +66,23 @@ test("an old quorum gives way to the voter that has taken over, and rejoins one 
   await cluster.hasKey("c");
 });
 
+test("a takeover leaves a survivor that lacks writes of a running one, and works on that one", async (t) => {
+  const cluster = await Fixture.of(t, "abcd");
+  await cluster.start("abcd");
+  await cluster.notified("abcd");
+  await cluster.put("d");
+  await cluster.kill("d");
+  await cluster.put("c");
+  await cluster.kill("ab");
+  const { code, stderr } = await run(join(ROOT, "bin/quordutl"), [
+    "takeover",
+    join(cluster.root, "d"),
+  ]);
+  assert.equal(code, 1);
+  assert.match(stderr, /Take over on the member with the latest log/);
+  await takeOver(cluster, "c");
+});
+
 test("a drill blocks no repair, and doctor and an agent report the two clusters", async (t) => {
   const cluster = await Fixture.of(t, "abr");
   cluster.roles = { r: "replica" };

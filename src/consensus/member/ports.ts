@@ -308,6 +308,8 @@ export interface PeerInbox {
   hashKv(revision: number): Promise<PeerReply<PeerHash>>;
   /** The summary at this index, or else at an earlier one; undefined if neither is known. */
   stateSummary(index: number): StateSummary | undefined;
+  /** The position of the last entry of the log, which may be neither committed nor synced. */
+  logEnd(): { readonly term: number; readonly index: number };
   /**
    * Promotes a learner for another member, which has forwarded its client's request and `token`.
    */

@@ -14,6 +14,7 @@ import { type Call, call, type Reply } from "./http/call.ts";
 import { WRONG_CLUSTER } from "./compatibility.ts";
 import { BATCH_BYTES_MAX, BATCH_PATH, decodeTtls, encodeIds } from "./lease-batch.ts";
 import { hex, idOf, reasonOf } from "./local.ts";
+import { LOG_END_PATH, type LogEnd, parseLogEnd } from "./log-end.ts";
 import { parseSummary, SUMMARY_BYTES_MAX, SUMMARY_PATH } from "./state-summary.ts";
 
 /** How to reach another member. */
@@ -213,6 +214,14 @@ export function stateSummary(
   return ask(route, question, ({ status, body }) => {
     if (status === 404) return NO_SUMMARIES;
     return status === 200 ? value(parseSummary(bytesToText(body))) : undefined;
+  });
+}
+
+/** The value is undefined if the peer does not know the request. */
+export function fetchLogEnd(route: PeerRoute): Promise<PeerReply<LogEnd | undefined>> {
+  return ask<LogEnd | undefined>(route, { method: "GET", path: LOG_END_PATH }, (reply) => {
+    if (reply.status === 404) return value(undefined);
+    return reply.status === 200 ? value(parseLogEnd(bytesToText(reply.body))) : undefined;
   });
 }
 

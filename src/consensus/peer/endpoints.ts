@@ -230,6 +230,12 @@ export function stateSummary(
   respond(response, 200, { "Content-Type": JSON_TYPE }, JSON.stringify(summary ?? null));
 }
 
+/** `GET /quord/log-end`, see `log-end.ts`. */
+export const logEnd: Handler = ({ local }, request, response) => {
+  if (request.method !== "GET") return notAllowed(response, "GET");
+  respond(response, 200, { "Content-Type": JSON_TYPE }, JSON.stringify(local.inbox.logEnd()));
+};
+
 /** `GET /downgrade/enabled`. */
 export const downgradeEnabled: Handler = async ({ local }, request, response) => {
   if (request.method !== "GET") return notAllowed(response, "GET");

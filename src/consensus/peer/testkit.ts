@@ -59,6 +59,7 @@ export class FakeInbox implements PeerInbox {
   hash = (_revision: number): Promise<PeerReply<PeerHash>> =>
     Promise.resolve({ kind: "refused", failure: fail("compacted") });
   stateSummary = (_index: number): StateSummary | undefined => undefined;
+  logEnd = () => ({ term: 0, index: 0 });
   promoted: PeerReply<string> = { kind: "refused", failure: fail("memberNotFound") };
   ttls: PeerReply<PeerTtls> = { kind: "refused", failure: fail("notPrimaryLessor") };
   readonly batches: (readonly bigint[])[] = [];

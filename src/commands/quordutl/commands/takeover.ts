@@ -25,9 +25,9 @@ a new cluster. It keeps its name and URL, and has the keys, leases and users of
 its whole log. The cluster has a new id and far higher revisions, so watchers
 are told to read again. The old files stay in the directory, under another name.
 
-The command asks the old members first, and refuses if they may have a quorum.
-It cannot tell a lost site from a cut line: keep the old members down yourself.
-If it is interrupted, run it again.`,
+The command asks the old members first, and refuses if they may have a quorum,
+or if one has later writes. It cannot tell a lost site from a cut line: keep the
+old members down yourself. If it is interrupted, run it again.`,
   example: "quordutl takeover default.etcd --dry-run",
   flags: {
     "wal-dir": offering("directories", inputFlag("the log, if it has another place")),

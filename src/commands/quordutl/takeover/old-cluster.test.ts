@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { PassThrough } from "node:stream";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { type ClusterMember, membersToJson } from "../../../state/cluster/index.ts";
 import { reportToJson } from "../../../state/member-list/index.ts";
@@ -14,12 +15,13 @@ const NO_TLS = { certs: "", "peer-cert-file": "", "peer-key-file": "", "peer-tru
 /**
  * A member is described by words, and the first one takes over. It is a voter that runs, unless it
  * is a `learner`, `down`, `empty`, of a `foreign` cluster, or fails the `handshake`. The first
- * member has never heard of a `new` one.
+ * member has never heard of a `new` one. Its log ends with entry 5 of term 2, at revision 3, and so
+ * do the others, except for those of `LOG_ENDS` and an `etcd`, which shows only its revision.
  */
 const CASES: readonly (readonly [claim: string, members: string, says: RegExp])[] = [
   ["a lost site", "down learner, down, down, down", /^(.* is not reached: .*\n){3}$/],
   ["a quorum", "down learner, up, up, down", /Error: the old cluster still has a quorum/],
-  ["a minority", "down learner, up, down, down, up learner", /Warning: an old member may still/],
+  ["a minority", "down learner, up, down, down, up learner", /Warning: an old member still runs/],
   ["failed handshakes", "down learner, handshake, up, down", /Error: .* may still have a quorum/],
   ["processes without the data", "down learner, empty, foreign, down", /^("http.*\n){3}$/],
   ["voters that joined later", "down learner, up, down, down, new, new", /Error: .* still has a/],
@@ -29,7 +31,27 @@ const CASES: readonly (readonly [claim: string, members: string, says: RegExp])[
   ["a member that stands by", "up learner, down", /Error: this member still answers/],
   ["a member that stands by behind TLS", "handshake, down, down", /Error: this member still/],
   ["a member whose process reports no data", "empty, down, down", /Error: this member still/],
+  [
+    "a longer log",
+    "down, longer, down, down, down",
+    /entry 6 of term 2.*Error: another member has/s,
+  ],
+  ["a later term", "down, later, down, down, down", /Error: another member has later writes/],
+  ["a longer log of an earlier term", "down, earlier, down, down, down", /Warning/],
+  ["a replica with later writes", "down, longer learner, down, down", /Error: another member has/],
+  ["etcd with later writes", "down, etcd 4, down, down, down", /Error: another member has/],
+  ["etcd without later writes", "down, etcd 3, down, down, down", /Warning/],
+  ["a member that hides its log", "down, mute, down, down, down", /Error: another member may/],
+  ["one failed handshake", "down, handshake, down, down, down", /Error: another member may/],
 ];
+
+const OWN = { clusterId: 1n, term: 2, index: 5, revision: 3 };
+const LOG_ENDS: Readonly<Record<string, object>> = {
+  longer: { term: 2, index: 6 },
+  later: { term: 3, index: 4 },
+  earlier: { term: 1, index: 9 },
+  mute: {},
+};
 
 for (const [claim, description, says] of CASES) {
   test(`a takeover recognizes ${claim}`, async (t) => {
@@ -46,6 +68,7 @@ for (const [claim, description, says] of CASES) {
         isLearner: name.endsWith("learner"),
       });
       if (name.startsWith("down")) continue;
+      const [kind = "", revision] = name.split(" ");
       const empty = {
         state: "empty",
         id,
@@ -54,11 +77,15 @@ for (const [claim, description, says] of CASES) {
         list: [{ name, url }],
         processId: id,
       } as const;
-      const server = createServer((request, response) => {
+      const server = createServer(async (request, response) => {
         response.setHeader("X-Etcd-Cluster-Id", name === "foreign" ? "2" : "1");
         if (name === "empty") response.end(reportToJson(empty));
         else if (request.url === "/members") response.end(membersToJson(members));
-        else response.writeHead(404).end();
+        else if (request.url === "/quord/log-end" && kind !== "etcd")
+          response.end(JSON.stringify(LOG_ENDS[kind] ?? { term: OWN.term, index: OWN.index }));
+        else if (request.url !== "/members/hashkv") response.writeHead(404).end();
+        else if (JSON.parse(await text(request)).revision <= Number(revision)) response.end("{}");
+        else response.writeHead(400).end("mvcc: required revision is a future revision");
       });
       t.after(() => server.close());
       await once(server.listen(port, "127.0.0.1"), "listening");
@@ -69,7 +96,7 @@ for (const [claim, description, says] of CASES) {
       { stdin: out, stdout: out, stderr: out },
     );
     const memberLists = [members.filter(({ name }) => name !== "new")];
-    await checkOldCluster(utl, { clusterId: 1n, self: members[0]!, memberLists }, NO_TLS).catch(
+    await checkOldCluster(utl, { ...OWN, self: members[0]!, memberLists }, NO_TLS).catch(
       ({ message }: Error) => out.write(`Error: ${message}`),
     );
     assert.match(String(out.read(out.readableLength) ?? ""), says);

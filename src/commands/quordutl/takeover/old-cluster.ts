@@ -1,4 +1,7 @@
-/** Asks the members of the old cluster, at their peer URLs, whether they could still serve. */
+/**
+ * Asks the members of the old cluster, at their peer URLs, whether they could still serve, and
+ * whether one of them has later writes.
+ */
 import { quoteText, systemErrorText } from "../../../common/base/index.ts";
 import {
   EXIT,
@@ -15,6 +18,7 @@ import { routeTo } from "../../../server/bootstrap/index.ts";
 import { type Config, makeConfig, parseFlags, withCerts } from "../../../server/config/index.ts";
 import { askPeer } from "../../../server/members-file/index.ts";
 import type { Utl } from "../utl.ts";
+import { laterWritesAt, type Progress } from "./later-writes.ts";
 import type { OldState } from "./old-state.ts";
 
 /** These flags have the names and the meanings of the member's. */
@@ -33,7 +37,7 @@ export type PeerTlsFlags = FlagValues<typeof PEER_TLS_FLAGS>;
 /** Enough for a lost packet and for a second name server, which is asked after 5 s. */
 const DIAL_MS = 10_000;
 
-type OldCluster = Pick<OldState, "clusterId" | "self" | "memberLists">;
+type OldCluster = Progress & Pick<OldState, "self" | "memberLists">;
 
 /** What is at a peer URL. */
 interface Finding {
@@ -42,6 +46,8 @@ interface Finding {
   readonly text: string;
   /** Set if nothing has taken the connection. */
   readonly isUnreached?: true;
+  /** Set if a running member has later writes than the stopped one, or does not say so. */
+  readonly lead?: "later" | "unknown";
   /** The list of a running member. */
   readonly members?: readonly ClusterMember[];
 }
@@ -50,7 +56,8 @@ type Findings = ReadonlyMap<string, Finding>;
 
 /**
  * Prints what it finds at each URL. Throws `Exit` if the old cluster may have a quorum, now or as
- * soon as this member starts, and FlagError if `--certs` lacks the member's certificate.
+ * soon as this member starts, or if a member that is reached may have later writes. Throws FlagError
+ * if `--certs` lacks the member's certificate.
  */
 export async function checkOldCluster(utl: Utl, old: OldCluster, tls: PeerTlsFlags): Promise<void> {
   const config = configOf(old.self, tls);
@@ -70,10 +77,10 @@ export async function checkOldCluster(utl: Utl, old: OldCluster, tls: PeerTlsFla
   for (const url of [...findings.keys()].toSorted()) {
     if (!old.self.peerUrls.includes(url)) utl.err(`${quoteText(url)} ${findings.get(url)!.text}\n`);
   }
-  const refusal = refusalOf(old, findings);
+  const refusal = refusalOf(old, findings) ?? lossOf(findings);
   if (refusal !== undefined) throw new Exit(EXIT.error, refusal);
   if ([...findings.values()].some(({ state }) => state !== "gone"))
-    utl.err("Warning: an old member may still run, and have later writes; stop it\n");
+    utl.err("Warning: an old member still runs; stop it\n");
 }
 
 function listsOf({ memberLists }: OldCluster, findings: Findings): OldCluster["memberLists"] {
@@ -105,6 +112,22 @@ function refusalOf(old: OldCluster, findings: Findings): string | undefined {
   );
 }
 
+/** The refusal for writes that a takeover on another member would keep. */
+function lossOf(findings: Findings): string | undefined {
+  const all = [...findings.values()];
+  if (all.some(({ lead }) => lead === "later")) {
+    return (
+      "another member has later writes, which this takeover would lose. Take over on the member " +
+      "with the latest log instead, or use --force to give those writes up"
+    );
+  }
+  if (!all.some(({ state, lead }) => state === "unknown" || lead === "unknown")) return undefined;
+  return (
+    "another member may have later writes. With TLS, give the member's --certs or its --peer-* " +
+    "flags. Otherwise stop that member, and compare the two with --dry-run; or use --force"
+  );
+}
+
 function configOf({ name, peerUrls }: ClusterMember, flags: PeerTlsFlags): Config {
   const defaults = makeConfig(parseFlags([], {}));
   const peerTls = {
@@ -116,7 +139,7 @@ function configOf({ name, peerUrls }: ClusterMember, flags: PeerTlsFlags): Confi
   return withCerts({ ...defaults, name, peerTls, certs: flags.certs, advertisePeerUrls: peerUrls });
 }
 
-async function ask(url: string, { clusterId }: OldCluster, config: Config): Promise<Finding> {
+async function ask(url: string, old: OldCluster, config: Config): Promise<Finding> {
   try {
     // A connection without TLS tells an absent member from one that refuses the handshake.
     (await dial(parseAddress(url), { timeoutMs: DIAL_MS })).destroy();
@@ -126,12 +149,27 @@ async function ask(url: string, { clusterId }: OldCluster, config: Config): Prom
   }
   try {
     const data = await dataAt(url, config);
-    return data?.clusterId === clusterId
-      ? { state: "running", text: "runs with the old cluster's data", members: data.members }
-      : { state: "gone", text: "runs, but has no usable data of the old cluster" };
+    if (data?.clusterId !== old.clusterId)
+      return { state: "gone", text: "runs, but has no usable data of the old cluster" };
+    return { state: "running", members: data.members, ...(await compare(url, old, config)) };
   } catch (error) {
     const reason = quoteText((error as Error).message);
     return { state: "unknown", text: `takes connections, but does not say who it is: ${reason}` };
+  }
+}
+
+async function compare(
+  url: string,
+  old: OldCluster,
+  config: Config,
+): Promise<Pick<Finding, "text" | "lead">> {
+  const runs = "runs with the old cluster's data";
+  try {
+    const later = await laterWritesAt(routeTo([url], config), old);
+    return later === undefined ? { text: runs } : { text: `${runs}: ${later}`, lead: "later" };
+  } catch (error) {
+    const reason = quoteText((error as Error).message);
+    return { text: `${runs}, but does not say how far it goes: ${reason}`, lead: "unknown" };
   }
 }
 

@@ -100,6 +100,11 @@ export class Inbox implements PeerInbox {
     return this.#parts().context.history.upTo(index);
   }
 
+  logEnd(): { readonly term: number; readonly index: number } {
+    const { log } = this.#parts().context.node;
+    return { term: log.term(log.lastIndex)!, index: log.lastIndex };
+  }
+
   async promote(learner: bigint, token?: string): Promise<PeerReply<string>> {
     const { context, membership } = this.#parts();
     const failure = await context.refusalOfRoot?.(token);
