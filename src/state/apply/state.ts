@@ -128,6 +128,11 @@ export class State {
   /** Index and term of the last completely applied entry. */
   appliedIndex = 0;
   appliedTerm = 0;
+  /**
+   * Counts the empty entries that do not begin a term. A leader of etcd logs one in place of a
+   * change of the members that arrives before the leader has applied the previous change.
+   */
+  ignoredChanges = 0;
   /** Whether the log needs a snapshot soon, because the cluster version went down. */
   wantsSnapshot = false;
   readonly #stored: StoredPosition;
@@ -224,6 +229,7 @@ export class State {
   #applyRequest({ index, term, data }: Entry, waiting: WaitingClients): Eager<Applied> {
     const { request } = this;
     if (data.length === 0) {
+      if (term === this.appliedTerm) this.ignoredChanges++;
       request.sequence = 0;
       return NOTHING;
     }

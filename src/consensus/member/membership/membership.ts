@@ -41,8 +41,8 @@ import { type LearnerLimitOptions, limitBesideReplicas, type RaiseCheck } from "
  */
 const APPLY_MS_MAX = 1000;
 
-/** After a transfer of the lead, a removal without a result is proposed again at this interval. */
-const REMOVE_AGAIN_MS = 500;
+/** A change that the leader may have ignored is proposed again at this interval. */
+const PROPOSE_AGAIN_MS = 500;
 
 export interface MembershipOptions extends LearnerLimitOptions {
   readonly clusterId: bigint;
@@ -89,7 +89,7 @@ export class Membership {
     const learnersMax = isLearner ? limitBesideReplicas(this.#options) : undefined;
     const limit = learnersMax === undefined ? {} : { learnersMax };
     const change: Change = { kind: "add", id, member, ...limit };
-    const members = await this.#propose(change, () => this.#refusalToAdd(member));
+    const members = await this.#proposeUntilTaken(change, () => this.#refusalToAdd(member));
     return isRefused(members) ? members : { member, members };
   }
 
@@ -106,25 +106,40 @@ export class Membership {
    * down, and a voter that misses its last message would go on counting on its vote.
    */
   async remove(id: bigint): Promise<ChangeOutcome> {
-    const { leaderTransfer, time } = this.#options;
+    const { leaderTransfer } = this.#options;
     const early = this.#refusalToRemove(id);
     if (early !== undefined) return early;
     const mayBeNewLeader = await leaderTransfer.beforeRemoval(id);
     // Members may have failed, or been removed, during that wait.
     const late = this.#refusalToRemove(id);
     if (late !== undefined) return late;
-    const propose = () => this.#propose({ kind: "remove", id }, () => this.#refusalToRemove(id));
-    const proposals = [propose()];
-    if (!mayBeNewLeader) return proposals[0]!;
-    // A new leader of etcd silently ignores changes until it has applied its log. Of several
-    // removals only the first has an effect, and its result comes first. The oldest one's timeout
-    // ends the loop.
+    const refusal = (): Failure | undefined => this.#refusalToRemove(id);
+    return this.#proposeUntilTaken({ kind: "remove", id }, refusal, { mayBeNewLeader });
+  }
+
+  /**
+   * Proposes an addition or a removal, and repeats it if the leader may have ignored it. etcd does
+   * that without an error until it has applied the previous change, or as a new leader its whole
+   * log. Of several copies only the first has an effect, because no member's id is used twice, and
+   * its result comes first. The oldest copy's timeout ends the loop.
+   */
+  async #proposeUntilTaken(
+    change: Change,
+    refusal: () => Failure | undefined,
+    { mayBeNewLeader } = { mayBeNewLeader: false },
+  ): Promise<ChangeOutcome> {
+    const { state, time } = this.#options;
+    let ignoredBefore = state.ignoredChanges;
+    const proposals = [this.#propose(change, refusal)];
     for (;;) {
-      const outcome = await Promise.race([...proposals, time.sleep(REMOVE_AGAIN_MS)]);
+      const outcome = await Promise.race([...proposals, time.sleep(PROPOSE_AGAIN_MS)]);
       if (outcome !== undefined) return outcome;
-      if (this.#refusalToRemove(id) !== undefined) return Promise.race(proposals);
+      if (!mayBeNewLeader && state.ignoredChanges === ignoredBefore) continue;
+      if (refusal() !== undefined) return Promise.race(proposals);
       // A needless copy would make the leader ignore the caller's next change.
-      if (!this.#hasChangeInLog()) proposals.push(propose());
+      if (this.#hasChangeInLog()) continue;
+      ignoredBefore = state.ignoredChanges;
+      proposals.push(this.#propose(change, refusal));
     }
   }
 
