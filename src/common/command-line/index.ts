@@ -52,7 +52,7 @@ export {
   parseInt64,
   parseUint64,
 } from "./go-text.ts";
-export { type Io, readAll, runIfMain } from "./io.ts";
+export { type Io, runIfMain } from "./io.ts";
 export { Descriptor, type Output } from "./output.ts";
 export {
   ignoredSignals,

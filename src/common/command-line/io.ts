@@ -9,13 +9,6 @@ export interface Io {
   readonly stderr: Output;
 }
 
-/** All of standard input. */
-export async function readAll(io: Io): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of io.stdin) chunks.push(Buffer.from(chunk as Uint8Array | string));
-  return Buffer.concat(chunks);
-}
-
 /** The `main` of a program. Returns the exit status; the output may not be written yet. */
 export type Main = (argv: readonly string[], env: NodeJS.ProcessEnv, io: Io) => Promise<number>;
 

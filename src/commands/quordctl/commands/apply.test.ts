@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { describe, test } from "node:test";
 import { startTestServer } from "../../../server/embedded/index.ts";
 import { runCtl } from "../testkit.ts";
@@ -51,4 +52,14 @@ test("a wrong file is refused with its field, before any call and without its va
     assert.match(err, error);
     assert.doesNotMatch(err, /hunter2/);
   }
+});
+
+test("an endless file or password file is refused", {
+  skip: !existsSync("/dev/zero"),
+}, async () => {
+  const ctl = ["--endpoints=unix:///no/member", "apply"];
+  const file = await runCtl([...ctl, "/dev/zero"]);
+  assert.match(`${file.status} ${file.err}`, /^3 .*zero is over the limit of 64/);
+  const password = await runCtl([...ctl, "-"], { stdin: "users: {a: {passwordFile: /dev/zero}}" });
+  assert.match(`${password.status} ${password.err}`, /^3 .*users.a.passwordFile: .* too large/);
 });

@@ -1,7 +1,6 @@
 import { dirname } from "node:path";
 import { readableText } from "../../../common/base/index.ts";
-import { boolFlag, EXIT, Exit, readAll, inputFlag } from "../../../common/command-line/index.ts";
-import { readFileNow } from "../../../common/files/index.ts";
+import { boolFlag, EXIT, Exit, inputFlag } from "../../../common/command-line/index.ts";
 import { formatOfName, readValueFile } from "../../../wire/key-files/index.ts";
 import { StatusError } from "../../../client/core/index.ts";
 import {
@@ -18,9 +17,13 @@ import { isDenied, type Session, withSession } from "../apply/session.ts";
 import { readPassword } from "../apply/stored.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
+import { overLimit, readInput } from "../input.ts";
 import { warningsOf } from "../printers/policies.ts";
 import { orInvalid } from "./folders.ts";
 import { membersAfter, requireInForce, warn } from "./policy-calls.ts";
+
+/** The file is sent in many requests, so `--max-request-bytes` is not its limit. */
+const FILE_BYTES_MAX = 64_000_000;
 
 export const apply = define({
   use: "apply <file> [options]",
@@ -84,8 +87,13 @@ quordctl apply access.yaml`,
 
 /** Refuses a wrong file before any connection is made. Throws `Exit`, or the error of the file. */
 async function readFile(ctl: Ctl, path: string): Promise<Declaration> {
-  const bytes = path === "-" ? await readAll(ctl.io) : readFileNow(path);
-  const where = `${path === "-" ? "standard input" : readableText(path)},`;
+  const name = path === "-" ? "standard input" : readableText(path);
+  const bytes = await readInput(ctl.io, path, FILE_BYTES_MAX).catch((error: Error) => {
+    // The error of a directory does not name it.
+    throw Object.assign(error, { path });
+  });
+  if (bytes === undefined) throw new Exit(EXIT.invalidInput, overLimit(name, FILE_BYTES_MAX));
+  const where = `${name},`;
   const onDoubt = (warning: string): void => warn(ctl, [`${where} ${warning}`]);
   return orInvalid(where, () =>
     readDeclaration(readValueFile(bytes, formatOfName(path), onDoubt), dirname(path)),
