@@ -363,7 +363,11 @@ async function checkNames(): Promise<void> {
   const imported = await out("import - --prefix=names/", file);
   assert.match(imported, /quordctl: as a variable, lower becomes LOWER; run and /);
   assert.equal(await sh("run --env names -- printenv TF_VAR_REGION TF_VAR_region"), "0 eu\neu");
-  assert.match(await refusal("export names --format=env"), /^3 .*TF_VAR_REGION: .* --keep-case/);
+  const bothNames = String((await ctl("export names --format=env")).out);
+  assert.match(bothNames, /^TF_VAR_REGION=eu\nTF_VAR_region=eu$/m);
+  const again = "import - --prefix=names --format=env --prune";
+  assert.match(await out(again, bothNames), /Nothing to do/);
+  assert.match(await refusal(again, bothNames.replace("region=eu", "region=us")), /^3 .* already/);
   const kept = "run --env names --keep-case -- printenv TF_VAR_region lower";
   assert.equal(await sh(kept), "0 eu\n1");
   await out("put names/db/max.size 3");

@@ -46,9 +46,12 @@ export function readDotenv(
     if (key !== undefined && variableName(key) !== variableName(name))
       source.fail(at, `the quord-key comment above belongs to another variable than ${name}`);
     key ??= keysOfNames.get(name) ?? name;
+    // `writeDotenv` sets a key such as `TF_VAR_region` under two names.
+    const isSecondName = !keysOfNames.has(name) && assigned.get(key)?.[0] === value;
     keysOfNames.set(name, key);
-    if (repeated === "refuse") for (const each of new Set([name, key])) claim(each, at);
-    if (repeated === "list" && assigned.has(key)) assigned.get(key)!.push(value);
+    if (repeated === "refuse" && !isSecondName)
+      for (const each of new Set([name, key])) claim(each, at);
+    if (repeated === "list" && assigned.has(key) && !isSecondName) assigned.get(key)!.push(value);
     else assigned.set(key, [value]);
     names.push(name);
     key = undefined;
@@ -109,15 +112,16 @@ function unescaped(text: string): string {
 
 /**
  * The assignments of a `.env` file, each after a `quord-key` comment if its key differs from its
+ * name. As in `quordctl run`, a key such as `TF_VAR_region` also sets a variable of exactly that
  * name. Throws `KeyFileError` for a value that cannot be quoted safely.
  */
 export function writeDotenv(variables: readonly Variable[]): string[] {
   return variables.flatMap((variable) => {
     const key = bytesToText(variable.entry.name);
-    if (key !== variable.name && hasOwnSpelling(key))
-      refuseKey(variable.entry, `would become ${variable.name}: use quordctl export --keep-case`);
-    const assignment = `${variable.name}=${quotedValue(variable)}`;
-    return key === variable.name ? [assignment] : [KEY_COMMENT + key, assignment];
+    const value = quotedValue(variable);
+    const assignment = `${variable.name}=${value}`;
+    if (key === variable.name) return [assignment];
+    return [KEY_COMMENT + key, assignment, ...(hasOwnSpelling(key) ? [`${key}=${value}`] : [])];
   });
 }
 

@@ -32,7 +32,7 @@ export function respelledKeys(variables: readonly Variable[], { keepsCase }: Nam
 
 /**
  * Prints one warning about the names whose variables are spelled differently, if there are any.
- * `names` must be ASCII. A name such as `TF_VAR_region` is not listed, because `run` also sets it.
+ * `names` must be ASCII. A name such as `TF_VAR_region` is not listed, because it is set as well.
  */
 export function warnOfNewNames(ctl: Ctl, names: readonly string[], naming: Naming = {}): void {
   const changed = names.filter(
