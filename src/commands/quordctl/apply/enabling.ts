@@ -55,8 +55,8 @@ export function enablingByPassword(user: { name: string; password: string }): Ch
 }
 
 /**
- * The change goes by way of the temporary user, who gets the `password`. A password needs `signIn`: a
- * client that has found authentication off has no token, and would be known by its certificate.
+ * The change goes by way of the temporary user, who gets the `password`. A password needs `signIn`,
+ * because a client that has found authentication off has no token, and may have a certificate.
  */
 export function enablingWithRescue(password: string, signIn?: () => Caller): Change {
   const add = step(auth.userAdd, { name: RESCUE_USER, password });

@@ -21,8 +21,8 @@ export interface StoredUser {
   readonly roles: readonly string[];
   /**
    * How the password compares with the file's. Only a sign-in tells, so it is `unknown` while
-   * authentication is off, and for a user whose password the file leaves alone. `none`: the user was
-   * added without a password, and cannot get one. `removed`: neither the user nor the file has one.
+   * authentication is off, and for a user whose password the file leaves alone. `none`: the user
+   * was added without a password, and cannot get one. `removed`: neither it nor the file has one.
    */
   readonly password: "same" | "other" | "none" | "removed" | "unknown";
 }
