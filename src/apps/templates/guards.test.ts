@@ -106,7 +106,7 @@ const BARE_CONDITIONS = [
   "{% if keys.gone or keys.x %}1{% endif %}",
   "{% if keys.x | default: true %}1{% endif %}",
   "{% assign on = keys.x %}{% if on %}1{% endif %}",
-  "{% capture on %} {{ keys.x }} {% endcapture %}{% if on %}1{% endif %}",
+  "{% capture on %} {{ keys.x | raw }} {% endcapture %}{% if on %}1{% endif %}",
   "{% for item in keys.list %}{% if item.on %}1{% endif %}{% endfor %}",
   "{% liquid\nif keys.x\necho 1\nendif %}",
   '{{ keys.list | where: "on" | size }}',
@@ -121,14 +121,77 @@ const BARE_CONDITIONS = [
   '{% if keys.list | has_exp: "item", "item.on or false" %}1{% endif %}',
 ];
 
-test("a condition never takes a stored false, no or off for true", async () => {
+const OFF = ["false", "No", "OFF", "0", "0\n", "0\r\n", "0.0", "00", "-0"];
+
+test("a condition never takes a stored false, no, off or 0 for true", async () => {
   const keysWith = (x: string) => ({ x, list: JSON.stringify([{ on: x }]) });
   for (const source of BARE_CONDITIONS) {
-    for (const x of ["true", "offline", "0", ""])
+    for (const x of ["true", "offline", "1", "0.5", "0.0.0.0", ""])
       assert.equal(await render(source, keysWith(x)), "1", source);
-    for (const x of ["false", "No", "OFF"])
-      await assert.rejects(render(source, keysWith(x)), /^Error: t:.*write x == true/, source);
+    for (const x of OFF)
+      await assert.rejects(render(source, keysWith(x)), /^Error: t:.*write \S+ == true/, source);
   }
+});
+
+test("a 0 is as ambiguous in JSON, and as the result of a filter", async () => {
+  const keys = { app: '{"a":0,"b":0.0}', none: "[]" };
+  for (const condition of ["keys.app.a", "keys.app.b", "keys.none | size", "keys.x | default: 0"])
+    await assert.rejects(render(`{% if ${condition} %}1{% endif %}`, keys), /== true/, condition);
+});
+
+test("a condition whose branch prints the value is a test for the key", async () => {
+  for (const source of [
+    "{% if keys.a.x %}{{ keys.a.x }}{% endif %}",
+    '{% if keys.a.x %}{{ keys["a/x"] | line }}{% endif %}',
+    '{% if keys.a.x %}{{ "" | append: (keys.a.x | strip) }}{% endif %}',
+    "{% if keys.gone %}{% elsif keys.a.x %}{{ keys.a.x }}{% endif %}",
+    "{% unless keys.a.x %}{% else %}{{ keys.a.x }}{% endunless %}",
+    "{% unless true %}{% elsif keys.a.x %}{{ keys.a.x }}{% endunless %}",
+    "{% if not keys.a.x %}{% elsif true %}{{ keys.a.x }}{% endif %}",
+    "{% if keys.a.x and keys.on %}{{ keys.a.x }}{% endif %}",
+    "{% if keys.on and (keys.gone or keys.a.x) %}{{ keys.a.x }}{% endif %}",
+    "{% if keys.a.x | default: false %}{{ keys.a.x }}{% endif %}",
+    "{% if keys.a.x %}{% if keys.on %}{{ keys.a.x }}{% endif %}{% endif %}",
+    "{% if keys.a.x %}{% assign x = keys.a.x %}{{ x }}{% endif %}",
+    "{% assign x = keys.a.x | default: false %}{% if x %}{{ x }}{% endif %}",
+    '{% assign name = "x" %}{% if keys.a[name] %}{{ keys.a[name] }}{% endif %}',
+    '{% for pair in keys | under: "a/" %}{% if pair[1] %}{{ pair[1] }}{% endif %}{% endfor %}',
+    "{% liquid\nif keys.a.x\necho keys.a.x\nendif %}",
+  ]) {
+    for (const x of ["off", "False", "0", "0.0", "8"])
+      assert.equal(await render(source, { "a/x": x, on: "yes" }), x, source);
+    assert.equal(await render(source, { on: "yes" }), "", source);
+  }
+});
+
+test("so is a condition whose branch counts up to the value, or looks it up", async () => {
+  const keys = { n: "0", "hosts/0": "a" };
+  const loop = "{% if keys.n %}[{% for i in (1..keys.n) %}{{ i }}{% endfor %}]{% endif %}";
+  assert.equal(await render(loop, keys), "[]");
+  assert.equal(await render("{% if keys.n %}{{ keys.hosts[keys.n] }}{% endif %}", keys), "a");
+});
+
+test("a switch stays ambiguous if only another branch or a condition has its value", async () => {
+  for (const source of [
+    "{% if keys.x %}on{% else %}{{ keys.x }}{% endif %}",
+    "{% unless keys.x %}{{ keys.x }}{% else %}on{% endunless %}",
+    "{% if not keys.x %}{{ keys.x }}{% else %}on{% endif %}",
+    "{% if true and not (keys.x or keys.gone) %}{{ keys.x }}{% else %}on{% endif %}",
+    "{{ keys.x }}{% if keys.x %}on{% endif %}{{ keys.x }}",
+    "{% if keys.x and keys.xy %}{{ keys.xy }}{% endif %}",
+    '{% if keys.x %}{{ keys.x.level | default: "keys.x" }}{% endif %}',
+    "{% if keys.x %}{% comment %}{{ keys.x }}{% endcomment %}on{% endif %}",
+    '{% if keys.x %}{% if keys.x == "all" %}all{% else %}some{% endif %}{% endif %}',
+    "{% if keys.x %}{% case keys.x %}{% when 2 %}all{% else %}some{% endcase %}{% endif %}",
+  ]) {
+    for (const x of ["off", "0"])
+      await assert.rejects(render(source, { x, xy: "0" }), /write keys.x == true/, source);
+  }
+});
+
+test("each form that the error advises gives a result for 0", async () => {
+  const source = "{{ keys.x == true }} {{ keys.x > 0 }} {{ keys.x != nil }}";
+  assert.equal(await render(source, { x: "0\n" }), "false false true");
 });
 
 test("a stored false can be tested as a setting, and for existence", async () => {

@@ -1,9 +1,10 @@
 /** Decides conditions. One side of `and` or `or` can guard the other, which in Liquid it cannot. */
 import { type Context, evalToken, type Token, toValue, TypeGuards } from "liquidjs";
 import { Ambiguous } from "./ambiguity.ts";
+import { keyTests } from "./key-tests.ts";
 import type { Names } from "./names.ts";
+import { isNumeric, numberOf } from "./numbers.ts";
 
-/** Not `0`, which is also a number: `{% if keys.retries %}` asks whether that key is set. */
 const SWITCHED_OFF = /^(?:false|no|off)$/i;
 
 type Work = Generator<unknown, unknown, unknown>;
@@ -15,17 +16,24 @@ interface Operand {
 
 /**
  * Whether a value alone fulfils a condition: all but nil and `false` do. Throws `Ambiguous` for a
- * text such as "false", because the template may ask for the setting, or for whether it exists.
+ * value such as "off" or 0, because the template may ask for the setting, or for whether it exists.
+ * `token` is the value's expression. If it is among `keyTests`, the template asks for the latter.
  */
-export function holds(drop: unknown): boolean {
+export function holds(drop: unknown, token?: Token): boolean {
   const value: unknown = toValue(drop);
-  if (typeof value === "string" && SWITCHED_OFF.test(value.trim())) {
+  if (meansOff(value) && !(token && keyTests.has(token))) {
+    const name = TypeGuards.isPropertyAccessToken(token) ? token.getText() : "x";
     throw new Ambiguous(
-      "a condition would take the text false, no or off for true; " +
-        "write x == true to test the setting, or x != nil to test whether it exists",
+      `a condition would take false, no, off or 0 for true; write ${name} == true for a switch, ` +
+        `${name} > 0 for a number, or ${name} != nil to test whether it exists`,
     );
   }
   return value !== undefined && value !== null && value !== false;
+}
+
+function meansOff(value: unknown): boolean {
+  if (isNumeric(value)) return numberOf(value) === 0;
+  return typeof value === "string" && SWITCHED_OFF.test(value.trim());
 }
 
 /** The value of an expression, or a generator that returns it. */
@@ -52,7 +60,7 @@ export function operandCountOf(token: Token): number {
 
 function* apply(operator: string, operands: readonly Operand[], context: Context): Work {
   if (operator === "and" || operator === "or") return yield* connect(operator, operands);
-  if (operator === "not") return !holds(yield operands[0]!.evaluate());
+  if (operator === "not") return !holds(yield operands[0]!.evaluate(), operands[0]!.token);
   const values: unknown[] = [];
   for (const operand of operands) values.push(yield operand.evaluate());
   if (isZeroBesideMissing(operands, values, context as Names)) {
@@ -82,7 +90,7 @@ function* connect(operator: "and" | "or", operands: readonly Operand[]): Work {
   let failure: Ambiguous | undefined;
   for (const operand of operands) {
     try {
-      if (holds(yield operand.evaluate()) === deciding) return deciding;
+      if (holds(yield operand.evaluate(), operand.token) === deciding) return deciding;
     } catch (error) {
       if (!(error instanceof Ambiguous)) throw error;
       failure = error;

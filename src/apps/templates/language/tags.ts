@@ -2,6 +2,7 @@
 import * as liquid from "liquidjs";
 import type { Emitter } from "liquidjs";
 import { holds } from "./conditions.ts";
+import { findKeyTests } from "./key-tests.ts";
 import type { Names } from "./names.ts";
 import { equals } from "./operators.ts";
 import { isPlain } from "./quoting.ts";
@@ -31,10 +32,20 @@ class Capture extends liquid.CaptureTag {
 /** `if` and `unless`, with quord's rule for a value that stands alone in a condition. */
 class If extends liquid.IfTag {
   override render = renderBranch;
+
+  constructor(...all: ConstructorParameters<typeof liquid.IfTag>) {
+    super(...all);
+    findKeyTests(this);
+  }
 }
 
 class Unless extends liquid.UnlessTag {
   override render = renderBranch;
+
+  constructor(...all: ConstructorParameters<typeof liquid.UnlessTag>) {
+    super(...all);
+    findKeyTests(this);
+  }
 }
 
 function* renderBranch(
@@ -44,7 +55,8 @@ function* renderBranch(
 ): Generator<unknown, void, unknown> {
   for (const [i, { value, templates }] of this.branches.entries()) {
     const isNegated = i === 0 && this instanceof liquid.UnlessTag;
-    if (holds(yield value.value(context, true)) === isNegated) continue;
+    const token = value.initial.postfix.at(-1);
+    if (holds(yield value.value(context, true), token) === isNegated) continue;
     yield renderParts(templates, context, output);
     return;
   }
