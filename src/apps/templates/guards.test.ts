@@ -78,6 +78,9 @@ claim("a stored list is searched by item", [
   ['keys.roles contains "admin" or keys.roles contains "-ro"', "false"],
   ['keys.roles contains "10.0.0.1"', "false"],
   ['(keys.roles | join) contains "admin"', "true"],
+  ['(keys.roles | raw) contains "admin"', "true"],
+  ['(keys.roles | raw) not contains "10.0.0.1"', "false"],
+  ['(keys.roles | raw) contains "root"', "false"],
 ]);
 
 claim("a stored list is cut and counted by item, and by character after raw", [
@@ -206,6 +209,16 @@ test("a stored false can be tested as a setting, and for existence", async () =>
     assert.equal(await render(source, { x: "false\n" }), wanted, condition);
   }
 });
+
+claim("a comment in a script takes the filter that its error names", [
+  ["#!/bin/sh\n# for {{ keys.urls | shell }}", /in a comment use line/],
+  ["#!/bin/sh\n# for {{ keys.urls | json }}", /in a comment use line/],
+  ["#!/bin/sh\nsleep 1 # {{ keys.urls | line }}", `#!/bin/sh\nsleep 1 # ${KEYS.urls}`],
+]);
+
+claim("the error for a quoting filter within quotes says how to mend it", [
+  ['password: "{{ keys.word | json }}"', /remove the quotes around it/],
+]);
 
 claim("a version is no number with a unit", [['"1.2.3rc" < "1.2.4rc"', "true"]]);
 

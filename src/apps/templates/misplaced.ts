@@ -29,6 +29,7 @@ function problemOf({
   // This is JSON as one word of a shell, which `places.ts` keeps whole.
   if (isJson && open === "'" && isInScript) return undefined;
   if (isInScript && hereDocument === undefined && NOT_FOR_SHELL.test(filter)) {
+    if (open === "#") return filter === "line" ? undefined : `in a comment use line, not ${filter}`;
     return `${filter} does not quote for a shell: end with | shell`;
   }
   if (!Object.hasOwn(QUOTING_FILTERS, filter)) return undefined;
@@ -36,7 +37,7 @@ function problemOf({
     const keepsLineEnds = /^(?:shell|env|dotenv)$/.test(filter);
     return keepsLineEnds ? `${filter} keeps line ends, so in a comment use line` : undefined;
   }
-  if (open !== "") return `${filter} writes its own quotes, which protect nothing within others`;
+  if (open !== "") return `${filter} writes its own quotes: remove the quotes around it`;
   if (!isJson || !VARIABLE.test(before)) return undefined;
   return `readers of .env files do not decode the escapes of ${filter}: use env`;
 }

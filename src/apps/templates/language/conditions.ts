@@ -63,11 +63,18 @@ function* apply(operator: string, operands: readonly Operand[], context: Context
   if (operator === "not") return !holds(yield operands[0]!.evaluate(), operands[0]!.token);
   const values: unknown[] = [];
   for (const operand of operands) values.push(yield operand.evaluate());
+  if (operator === "contains" && endsInRaw(operands[0]!.token))
+    return (values[0] as string).includes(toValue(values[1]));
   if (isZeroBesideMissing(operands, values, context as Names)) {
     if (operator === "!=") return true;
     throw new Ambiguous("0 is set, but also means false; test the key with == nil or == false");
   }
   return yield Reflect.apply(context.opts.operators[operator]!, undefined, [...values, context]);
+}
+
+/** The result of `raw` is text, even if that text is a list of JSON. */
+function endsInRaw(token: Token): boolean {
+  return TypeGuards.isFilteredValueToken(token) && token.filters.at(-1)?.name === "raw";
 }
 
 /**
