@@ -44,7 +44,10 @@ export interface TemplateOptions {
   readonly minKeys?: number | undefined;
   /** A service with fewer healthy instances keeps its last list. Default: 1. */
   readonly minInstances?: number | undefined;
-  /** Permission bits. Default: those of the old file; 0o600 for a new file, and with `files`. */
+  /**
+   * Permission bits. Default: 0o600 with `files`, and otherwise those of the old file. A new file
+   * gets 0o600, or 0o640 if `owner` names a group and no user but root.
+   */
   readonly mode?: number | undefined;
   /** `USER`, `USER:GROUP` or `:GROUP`, by name or number. Default: those of the old file. */
   readonly owner?: string | undefined;

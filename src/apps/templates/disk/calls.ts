@@ -45,7 +45,12 @@ export function nextState(
   // On Windows a mode can only make the file read-only, and then no rename could replace it.
   const wanted = system.hasFileModes ? access.mode : undefined;
   const { uid = before?.uid, gid = before?.gid } = access;
-  return { bytes, mode: wanted ?? before?.mode ?? NEW_FILE_MODE, uid, gid };
+  return { bytes, mode: wanted ?? before?.mode ?? newModeOf(access), uid, gid };
+}
+
+/** An owner such as `:shop` or `root:shop` has no purpose unless that group can read the file. */
+function newModeOf({ uid = 0, gid = 0 }: Access): number {
+  return uid === 0 && gid !== 0 ? 0o640 : NEW_FILE_MODE;
 }
 
 export function isSameState(before: FileState | undefined, after: FileState): boolean {
