@@ -21,18 +21,23 @@ export interface RolledBack extends RollbackCounts {
 /** Decides which differences are written, and counts them. */
 export class RollbackTally {
   readonly counts = { added: 0, changed: 0, deleted: 0, skipped: [] as Uint8Array[] };
+  readonly #skipsLeased: boolean;
   #writes = 0;
   #bytes = 0;
 
+  constructor({ skipsLeased = true }: { readonly skipsLeased?: boolean } = {}) {
+    this.#skipsLeased = skipsLeased;
+  }
+
   /**
    * Returns whether the change has to be written, and counts it if so. It is not written if value
-   * and lease stay the same. Nor is it if the key has a lease before or after: such a key belongs
-   * to a running program, as a lock does, and is added to `skipped`.
+   * and lease stay the same. With `skipsLeased`, nor is it if the key has a lease before or after:
+   * such a key may belong to a running program, as a lock does, and is added to `skipped`.
    */
   admits(change: KeyChange): boolean {
     if (isSame(change)) return false;
     const { before, after } = change;
-    if (before?.lease || after?.lease) {
+    if (this.#skipsLeased && (before?.lease || after?.lease)) {
       this.counts.skipped.push(copyBytes(keyOf(change)));
       return false;
     }
@@ -55,8 +60,8 @@ export class RollbackTally {
  */
 export async function planWrites(
   changes: AsyncIterable<KeyChange>,
+  tally: RollbackTally = new RollbackTally(),
 ): Promise<{ counts: RollbackCounts; operations: Init<api.RequestOp>[] }> {
-  const tally = new RollbackTally();
   const operations: Init<api.RequestOp>[] = [];
   for await (const change of changes) {
     if (tally.admits(change)) operations.push(operationOf(change));
@@ -65,14 +70,20 @@ export async function planWrites(
   return { counts: tally.counts, operations };
 }
 
+interface CommitOptions {
+  readonly send?: SendTxn | undefined;
+  /** A new tally, which chooses among the changes. The default one skips keys with a lease. */
+  readonly tally?: RollbackTally;
+}
+
 /** Makes the changes in one transaction, unless the range has changed. Rejects as `rollBack` does. */
 export async function commitWrites(
   source: Source,
   guard: Omit<GuardedTxn, "operations">,
   changes: AsyncIterable<KeyChange>,
-  send: SendTxn = (request) => source.call(kv.txn, request),
+  { send = (request) => source.call(kv.txn, request), tally }: CommitOptions = {},
 ): Promise<RolledBack> {
-  const { counts, operations } = await planWrites(changes);
+  const { counts, operations } = await planWrites(changes, tally);
   const made = await commitGuarded(send, { ...guard, operations });
   if (made === undefined) throw refusal("rollbackConflict");
   return { revision: operations.length > 0 ? made : undefined, ...counts };

@@ -24,8 +24,9 @@ that were created since. It shows the differences, and asks.
 
 All changes are one new revision: watchers get ordinary events, and it can be
 rolled back itself. A change in the range after the differences were read
-refuses it. A key that has a lease, or had one then, stays as it is: it belongs
-to a running program, as a lock does.
+refuses it. A key that has a lease, or had one then, stays as it is: it may
+belong to a running program, as a lock does. --skip-leased=false rolls such keys
+back, too. One whose lease has ended returns without it, and does not expire.
 
 All machines that follow the keys change at once; "deploy --to" takes them back
 in batches. The command fails if a stage of these keys stays open on a machine.
@@ -47,6 +48,7 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
     "dry-run": boolFlag("show the differences, and fail if they would be refused"),
     yes: boolFlag("do not ask; needed without a terminal"),
     "in-parts": boolFlag("write many transactions if one is too small"),
+    "skip-leased": boolFlag("leave keys that have or had a lease, such as locks, alone", true),
     ...BACKUP_FLAGS,
   },
   run: async (invocation, flags) => {
@@ -68,7 +70,7 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
     const client = await ctl.connect(undefined, { isQuiet: true });
     const source = historyOf(ctl, client);
     const notes = new StageNotes(ctl, source, range);
-    if (point === undefined || flags["in-parts"]) {
+    if (point === undefined || flags["in-parts"] || !flags["skip-leased"]) {
       const { planAndRollBack } = await import("../rollback/client-plan.ts");
       await notes.warnOfStages();
       await planAndRollBack(invocation, { range, flags, point }, dialogue, client);

@@ -1,4 +1,7 @@
-/** A rollback that quordctl plans itself, and not a member: from a backup, or in parts. */
+/**
+ * A rollback that quordctl plans itself, and not a member: from a backup, in parts, or of
+ * keys with a lease.
+ */
 import {
   EXIT,
   Exit,
@@ -39,6 +42,7 @@ import { explain, reasonOf, refuse } from "./failures.ts";
 type Flags = FlagValues<typeof BACKUP_FLAGS> & {
   readonly to: string;
   readonly "in-parts": boolean;
+  readonly "skip-leased": boolean;
 };
 
 interface Query {
@@ -78,7 +82,7 @@ export async function planAndRollBack(
     const planned =
       to === undefined
         ? await compareWithBackup(invocation, source, { range, flags, file, header })
-        : await compareWithHistory(source, { range, to, file });
+        : await compareWithHistory(source, { range, flags, to, file });
     const { plan, preview } = planned;
     const isAtomic = mayBeAtomic(plan);
     const goesOn = await dialogue.show(preview, plan.writes());
@@ -104,10 +108,11 @@ export async function planAndRollBack(
 
 async function compareWithHistory(
   source: Source,
-  { range, to, file }: { range: KeyRange; to: number; file: ChangeFile },
+  { range, flags, to, file }: { range: KeyRange; flags: Flags; to: number; file: ChangeFile },
 ): Promise<Planned> {
   const readWanted: Read = (request) => source.call(kv.range, { ...request, revision: to });
-  const plan = await planRollback(source, { range, readWanted, file }).catch(refuse);
+  const skipsLeased = flags["skip-leased"];
+  const plan = await planRollback(source, { range, readWanted, file, skipsLeased }).catch(refuse);
   const preview = { ...plan.tally.counts, to, seen: plan.header.revision };
   return { plan, preview, target: `--to ${to}` };
 }
@@ -134,7 +139,8 @@ async function compareWithBackup(
     ctl.err(`The backup has ${past.text}\n`);
     const read: Read = (request) => source.call(kv.range, request);
     if (!isNamed) await refuseOtherHistory(read, past, range).catch(refuse);
-    const plan = await planRollback(source, { range, readWanted: past.read, file }).catch(refuse);
+    const wanted = { range, readWanted: past.read, file, skipsLeased: flags["skip-leased"] };
+    const plan = await planRollback(source, wanted).catch(refuse);
     const preview = { ...plan.tally.counts, to: past.revision, seen: plan.header.revision };
     return { plan, preview, target: `--to ${past.revision} --timeline ${past.timeline}` };
   });

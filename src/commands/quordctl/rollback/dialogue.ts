@@ -10,12 +10,13 @@ import { hintAtFolder, type Search } from "../people/folder-hint.ts";
 import { hidesValues } from "../plan-values.ts";
 import { failDryRun } from "./dry-run.ts";
 import { reasonOf, refuse } from "./failures.ts";
-import { undoLine } from "./undo-line.ts";
+import { undoLine, WITH_LEASED } from "./undo-line.ts";
 
 export interface DialogueFlags extends RangeFlags {
   readonly "keys-only": boolean;
   readonly "dry-run": boolean;
   readonly yes: boolean;
+  readonly "skip-leased": boolean;
 }
 
 export interface Preview extends RollbackCounts {
@@ -56,15 +57,18 @@ export class Dialogue {
     const [skipped] = preview.skipped;
     const isOneKey = this.#keys.length === 1 && !this.#flags.prefix && !this.#flags["from-key"];
     if (isOneKey && skipped !== undefined) {
-      const why = `${quoteBytes(skipped)} has or had a lease, so it belongs to a running program`;
-      throw new Exit(EXIT.error, `nothing was rolled back: ${why}; change it with put or del`);
+      const why = `${quoteBytes(skipped)} has or had a lease, so it may belong to a running program`;
+      throw new Exit(
+        EXIT.error,
+        `nothing was rolled back: ${why}; add ${WITH_LEASED} to change it`,
+      );
     }
     const style = { hex: ctl.flags.hex, keysOnly: hidesValues(ctl, this.#flags) };
     for await (const change of changes) {
       ctl.show(changeView(change, style));
       await ctl.io.stdout.flushed?.();
     }
-    await this.#list("skipped", preview.skipped, "it has or had a lease");
+    await this.#list("skipped", preview.skipped, `it has or had a lease; see ${WITH_LEASED}`);
     const isIdle = preview.added + preview.changed + preview.deleted === 0;
     if (!isIdle && !this.#flags["dry-run"]) return true;
     this.#report(isIdle ? "Nothing to do" : "Dry run", preview, preview);

@@ -131,6 +131,43 @@ async function checkParts(): Promise<void> {
   assert.deepEqual(await contents("many/"), good.slice(0, -1));
 }
 
+async function checkLeased(): Promise<void> {
+  const [ended, live, later] = await Promise.all([1, 2, 3].map(() => client.lease({ ttl: 600 })));
+  await client.put("ttl/ended", "old", { lease: ended! });
+  await client.put("ttl/live", "old", { lease: live! });
+  await client.put("ttl/renewed", "old", { lease: ended! });
+  const inBackup = await backUp();
+  const { revision: inHistory } = await client.put("tick", "");
+  await ended!.revoke();
+  await client.delete("ttl/live");
+  await client.put("ttl/renewed", "new", { lease: later! });
+  await client.put("ttl/stray", "new", { lease: later! });
+  const state = async () =>
+    (await client.range({ prefix: "ttl/" }).toArray()).map(({ text, lease }) => [text, lease]);
+  const mistaken = await state();
+  const fromHistory = `rollback ttl/ --prefix --to=${inHistory}`;
+  const lines = [fromHistory, `${fromHistory} --in-parts`, back("ttl/", inBackup)];
+  for (const line of lines) {
+    assert.match(await said(`${line} --yes`), /^0 .*see --skip-leased=false.* 4 skipped/s);
+    const done = await said(`${line} --yes --skip-leased=false`);
+    assert.deepEqual(
+      await state(),
+      [undefined, live!.id, later!.id].map((id) => ["old", id]),
+      done,
+    );
+    assert.match(
+      await said(`${line} --yes --skip-leased=false`),
+      /^0 Nothing to do|^0 .*\nNothing/s,
+    );
+    await ctl(`${/To undo it: quordctl .*(rollback .*)/.exec(done)![1]} --yes`);
+    assert.deepEqual(await state(), mistaken);
+  }
+  const get = ["backup", "get", folder, "ttl/", "--prefix", `--at=${inBackup}`];
+  assert.match((await runUtl(get)).err, /which need --skip-leased=false: 3\n/);
+  const { out } = await runUtl([...get, "--skip-leased=false"]);
+  assert.equal(out, "ended: old\nlive: old\nrenewed: old\n");
+}
+
 /** The server refuses the last value, so the first run ends as if it were killed there. */
 async function checkResumption(): Promise<void> {
   await fill("wide/", 30, "x".repeat(5000));
@@ -186,6 +223,10 @@ for (const kind of ["quord", "etcd"] as const) {
     after(stop);
     test("is one transaction if it fits, which only --in-parts lets a change split", checkAtomic);
     test("needs --in-parts above that, which spares keys that change meanwhile", checkParts);
+    test(
+      "returns keys that had a lease only if told so, as does one from the history",
+      checkLeased,
+    );
     test("goes on where it has stopped", checkResumption);
     test("writes nothing unless the caller may write every key", checkRights);
   });

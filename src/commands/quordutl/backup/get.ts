@@ -23,7 +23,7 @@ export const get = defineSub({
 Prints keys as "quordctl export" does. Their names begin after the last slash
 of <key>, so what comes before it is the --prefix of "quordctl import". YAML
 holds any bytes; JSON only text. Needs space for the database in TMPDIR.
-With --prefix, keys with a lease are left out: their copies would never expire.`,
+With --prefix, keys with a lease are left out, unless --skip-leased=false.`,
   example: `
 quordutl backup get backups shop/ --prefix --at '15m ago' > shop.yaml
 quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
@@ -31,6 +31,7 @@ quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
     ...SOURCE_FLAGS,
     ...MOMENT_FLAGS,
     prefix: boolFlag("all keys that begin with <key>"),
+    "skip-leased": boolFlag("leave out keys that had a lease: copies would never expire", true),
     format: offering(FORMATS, stringFlag("yaml or json", "yaml")),
   },
   run: async (invocation, flags) => {
@@ -50,9 +51,10 @@ quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
     await withSource(invocation, flags, (source) =>
       atMoment(source, query, async (replay, moment) => {
         const all = await replay.read(flags.prefix ? prefixRange(key) : { key });
-        const pairs = all.filter(({ lease }) => lease === 0n || !flags.prefix);
+        const skipsLeased = flags.prefix && flags["skip-leased"];
+        const pairs = all.filter(({ lease }) => lease === 0n || !skipsLeased);
         const leased = all.length - pairs.length;
-        if (leased > 0) utl.err(`Keys that are left out, because they have a lease: ${leased}\n`);
+        if (leased > 0) utl.err(`Keys with a lease, which need --skip-leased=false: ${leased}\n`);
         const mayBeFolder = !flags.prefix && (pairs.length === 0 || text === folder);
         if (mayBeFolder && utl.flags["write-out"] === "simple") utl.err(folderHint(text!));
         if (pairs.length === 0) {
@@ -69,7 +71,8 @@ quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
         const quoted = shellWord(folder);
         utl.err(`Keys at ${moment.text}: ${pairs.length}\n`);
         utl.err(`To store them: quordctl import FILE --format ${format} --prefix ${quoted}\n`);
-        if (pairs[0]!.lease !== 0n) utl.err("The key has a lease, which the file does not hold.\n");
+        if (pairs.some(({ lease }) => lease !== 0n))
+          utl.err("The file holds no leases, so imported keys do not expire.\n");
       }),
     );
   },
