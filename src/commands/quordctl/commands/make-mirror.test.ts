@@ -134,18 +134,25 @@ test("pages and transactions shrink to fit large values and a destination's limi
   assert.ok((await from.pairs()) === (await to.pairs()));
 });
 
-test("a comparison goes on after a compaction", async (t) => {
-  const [from, to] = [await site(t, numbered(40, "x").join(" ")), await site(t)];
-  const held = to.relay.holdAt("k1000");
-  const run = once(from, to, "--max-txn-ops=1");
-  await held;
-  await from.write("k1038 k1039=new");
-  await from.compact();
-  to.relay.heal();
-  const { status, err } = await run;
-  assert.match(`${status} ${err}`, /^1 .*the copy mixes revisions 2 to 3: run the command again/s);
-  assert.equal(await to.pairs(), await from.pairs());
-});
+for (const [claim, flags, txn, ending] of [
+  ["compares again", [], "k1005=new k1038 k1039=new", /^0 .*revisions 2 to 3; comparing again/s],
+  ["prunes a key that it has copied", ["--prune"], "k1005", /^0 /],
+  ["fails for a copied key that it may not prune", [], "k1005", /^1 .*again with --prune/s],
+] as const) {
+  test(`after a compaction during its comparison, --once ${claim}`, async (t) => {
+    const [from, to] = [await site(t, numbered(40, "x").join(" ")), await site(t)];
+    const held = to.relay.holdAt("k1005");
+    const run = once(from, to, "--max-txn-ops=1", ...flags);
+    await held;
+    await from.write(txn);
+    await from.compact();
+    to.relay.heal();
+    const { status, err } = await run;
+    assert.match(`${status} ${err}`, ending);
+    if (status !== 0) assert.equal((await once(from, to, "--prune")).status, 0);
+    assert.equal(await to.pairs(), await from.pairs());
+  });
+}
 
 test("without --prune, deletions during an outage are copied, and other keys stay", async (t) => {
   const [from, to] = [await site(t, "a=1 b=1"), await site(t, "own=1")];

@@ -17,6 +17,7 @@ import { CopiedChanges } from "./copied.ts";
 import { covers, isOneStore, SeenHistory } from "./identity.ts";
 import { readAhead } from "./read-ahead.ts";
 import { Interruption, type NextResponse, Refusal, Side, unless } from "./side.ts";
+import { SingleRevision } from "./single-revision.ts";
 import type { UnansweredWrite } from "./unanswered.ts";
 import { Writer } from "./writer.ts";
 
@@ -60,6 +61,7 @@ export class Mirror {
   readonly #copied: CopiedChanges | undefined;
   readonly #unanswered = new Set<UnansweredWrite>();
   readonly #failures = new RepeatedFailures();
+  readonly #single = new SingleRevision();
   /**
    * The deletions up to this revision of the source are copied. Without `prunes`, a comparison
    * deletes nothing, so the next session takes the later ones from the history.
@@ -230,11 +232,9 @@ export class Mirror {
       this.#say(
         `the copy ${isReadable ? "differs" : "cannot be read, and may differ"} in ${keys(diverged)} that the source has not changed; a new start of the mirror overwrites such keys`,
       );
-    if (at.revision > revision && settings.isOnce) {
-      const what = `the source was compacted, so the copy mixes revisions ${revision} to ${at.revision}`;
-      throw new Exit(EXIT.error, `${what}: run the command again`);
-    }
-    return { first: revision, last: at.revision };
+    const compared = { first: revision, last: at.revision };
+    if (settings.isOnce) this.#single.check(compared, isReadable ? extra : undefined);
+    return compared;
   }
 
   #fateOfExtras(): string {
