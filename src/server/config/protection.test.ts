@@ -134,7 +134,8 @@ test("a TLS key in the wrong place of the configuration file is refused", async 
 
 test("the refusal of a setting names a key that makes the setting count", async () => {
   const cipher = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
-  for (const [flag, value, yaml = value, file = "name: a"] of [
+  const misplaced = "peer-transport-security: {cipher-suites: [a]}";
+  for (const [flag, value, yaml = value, file] of [
     ["client-crl-file", "list"],
     ["peer-crl-file", "list"],
     ["peer-key-file", "key"],
@@ -142,11 +143,11 @@ test("the refusal of a setting names a key that makes the setting count", async 
     ["peer-cert-allowed-cn", "a", "[a]"],
     ["client-cert-allowed-hostname", "a", "[a]"],
     ["tls-min-version", "TLS1.3"],
-    ["cipher-suites", cipher, `[${cipher}]`, `peer-transport-security: {cipher-suites: [a]}`],
+    ["cipher-suites", cipher, `[${cipher}]`, misplaced],
   ]) {
     const flags = [`--${flag}=${value}`];
-    const refused = checkBeside(file, file === "name: a" ? flags : []);
-    const { message } = await refused.then(assert.fail, (error) => error);
+    const refused = file === undefined ? checkBeside("name: a", flags) : checkBeside(file, []);
+    const { message } = await refused.catch((error) => error);
     const [, key, group] = /; set (\S+) (?:under (\S+)|at the top)/.exec(message)!;
     await checkBeside(group ? `${group}: {${key}: ${yaml}}` : `${key}: ${yaml}`, flags);
   }
