@@ -54,7 +54,7 @@ test("a file that cannot be read is refused, and swapped arguments are put in or
   const path = saved("app.yaml", "a: 1\n");
   const shown = await said(`${path} shop/app.yaml --yes`);
   assert.ok(shown.endsWith(`quordctl deploy shop/app.yaml ${path}\n`), shown);
-  assert.match(await said("k - --yes"), /^3 Error: standard input is empty/);
+  assert.match(await said("k - --yes"), /^3 Error: standard input is empty.*a\s+comment/s);
   assert.match(await said("k - --yes --max-request-bytes=3", "1234"), /^3 .*limit of 3 B/);
 });
 
@@ -91,4 +91,11 @@ test("a file in UTF-16 is refused, also where its format allows that", async () 
     assert.match(await said(`${key} ${path} --yes`), /^3 Error: .* is in UTF-16.*UTF-8/s);
   }
   assert.doesNotMatch(await said("a.yaml - --yes", "a: 1\n"), /UTF-16/);
+});
+
+test("UTF-16 passes in the files whose readers expect it", async () => {
+  const wide = Buffer.from("\ufeff<Task/>\r\n", "utf16le");
+  const path = saved("wide", wide);
+  for (const line of [`task.xml ${path}`, `keys.REG ${path}`, `k ${saved("setup.ps1", wide)}`])
+    assert.doesNotMatch(await said(`${line} --yes`), /^3 /, line);
 });

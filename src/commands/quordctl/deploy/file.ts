@@ -18,6 +18,8 @@ import { commandLine, fail } from "./messages.ts";
 
 /** What Git checks out in place of a large file, unless Git LFS is installed. */
 const LFS_POINTER = /^version https:\/\/git-lfs\.github\.com\/spec\/v1\r?\n/;
+/** Each parser of XML must read UTF-16, and Windows itself writes the other files in it. */
+const MAY_BE_UTF_16 = /\.(?:xml|config|reg|inf|rdp|vbs|ps[dm]?1)$/i;
 
 /**
  * The path `-` is standard input. `mayBeEmpty` holds only for a file that is not parsed. Throws
@@ -39,7 +41,11 @@ export async function readDeployFile(
   if (LFS_POINTER.test(text))
     refuse([`${name} is only a pointer of Git LFS`, "Fetch the file itself:", "$ git lfs pull"]);
   if (!mayBeEmpty && text.trim() === "") {
-    refuse([`${name} is empty`, "Check the command that should have written it."]);
+    refuse([
+      `${name} is empty`,
+      "Check the command that should have written it. If the file is meant to have no settings, " +
+        "write a comment into it.",
+    ]);
   }
   const problem = problemOf(fileFormatOf(key) ? key : path, file);
   if (problem !== undefined) {
@@ -50,8 +56,8 @@ export async function readDeployFile(
         ".jsonc or .conf. It is then not parsed.",
     ]);
   }
-  // Windows PowerShell writes UTF-16 for `>`. YAML allows it, and other endings promise nothing.
-  if (encodingOf(file) !== "utf-8") {
+  // Windows PowerShell writes UTF-16 for `>`. YAML allows it, and most endings promise nothing.
+  if (encodingOf(file) !== "utf-8" && ![key, path].some((it) => MAY_BE_UTF_16.test(it))) {
     refuse([
       `${name} is in UTF-16, which many programs cannot read`,
       "Nothing was deployed. Save the file as UTF-8, and run the command again.",
