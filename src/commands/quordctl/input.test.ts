@@ -22,9 +22,10 @@ test("each command refuses an endless input at its limit", async () => {
   const text = "x".repeat(65_536);
   for (const [line, refusal] of [
     ["put k", /^1 Error: nothing was stored: .* limit of 2.1 MB.* raise --max-request-bytes/],
-    ["put k --max-request-bytes=5000000", /^1 .* limit of 5(.0)? MB/],
+    ["put k --max-request-bytes=20000000", /^1 .* limit of 20 MB/],
     ["policy set p -", /^3 .* has more than 1048576 bytes/],
     ["deploy k - --yes", /^3 .* over the limit/],
+    ["apply -", /^3 .* over the limit/],
     ["txn", /^3 .* over the limit/],
     ["user add ada --interactive=false", /^3 .* over the limit/],
     ["get k --user=ada", /^3 .* over the limit/],
@@ -39,8 +40,8 @@ test("the variable for --max-request-bytes lets a larger value through a pipe", 
   });
   t.after(() => server.stop());
   const line = [`--endpoints=${server.endpoint}`, "--command-timeout=1m", "put", "k"];
-  const env = { ETCDCTL_MAX_REQUEST_BYTES: "4000000" };
-  const { status, err } = await runCtl(line, { env, stdin: Buffer.alloc(3_000_000) });
+  const env = { ETCDCTL_MAX_REQUEST_BYTES: "20000000" };
+  const { status, err } = await runCtl(line, { env, stdin: Buffer.alloc(17_000_000) });
   assert.equal(status, 0, err);
-  assert.ok(server.requests[0]!.bytes.length > 3_000_000);
+  assert.ok(server.requests[0]!.bytes.length > 17_000_000);
 });

@@ -9,10 +9,13 @@ export const RAISE_LIMIT =
 
 /**
  * Reads a file, or standard input for the path `-`. Resolves with undefined if it has more than
- * `bytesMax` bytes. Rejects with the system's error.
+ * `bytesMax` bytes. Rejects with the system's error, which has the path.
  */
 export function readInput(io: Io, path: string, bytesMax: number): Promise<Uint8Array | undefined> {
-  return readUpTo(path === "-" ? io.stdin : createReadStream(path), bytesMax);
+  if (path === "-") return readUpTo(io.stdin, bytesMax);
+  return readUpTo(createReadStream(path), bytesMax).catch((error: Error) => {
+    throw Object.assign(error, { path });
+  });
 }
 
 /** For example `standard input is over the limit of 2.1 MB`. */

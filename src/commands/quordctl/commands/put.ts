@@ -153,9 +153,12 @@ async function valueOf(
   return args.length > 1 ? argBytes(args[1]!) : readValue();
 }
 
-/** A value that is too large gets the status 1, as it does if a server refuses it. */
+/** Up to this size, a value that is too large gets etcdctl's error, which names its whole size. */
+const READ_BYTES_MIN = 16_000_000;
+
+/** A value that is too large gets the status 1, as it does from etcdctl. */
 async function pipedValue({ io, sendBytesMax }: Ctl): Promise<Uint8Array> {
-  const value = await readInput(io, "-", sendBytesMax);
+  const value = await readInput(io, "-", Math.max(sendBytesMax, READ_BYTES_MIN));
   if (value === undefined) {
     const problem = overLimit("standard input", sendBytesMax);
     throw new Exit(EXIT.error, `nothing was stored: ${problem}. ${RAISE_LIMIT}`);
