@@ -258,7 +258,7 @@ test("a snapshot with a wrong digest is not restored, and its status fails", asy
 
 test("--skip-hash-check passes a wrong digest only under etcd's names, and --accept-damage always", async () => {
   const bytes = await readFile(path);
-  await writeFile(path, bytes.with(-1, bytes.at(-1)! ^ 1));
+  await writeFile(path, bytes.with(bytes.length - 1, bytes.at(-1)! ^ 1));
   const restoreAs = (called: string, flag: string) => {
     const target = join(directory, `${called}${flag}`);
     return runUtl(["snapshot", "restore", path, "--data-dir", target, flag], {

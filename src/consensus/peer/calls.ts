@@ -14,7 +14,6 @@ import { type Call, call, type Reply } from "./http/call.ts";
 import { WRONG_CLUSTER } from "./compatibility.ts";
 import { BATCH_BYTES_MAX, BATCH_PATH, decodeTtls, encodeIds } from "./lease-batch.ts";
 import { hex, idOf, reasonOf } from "./local.ts";
-import { LOG_END_PATH, type LogEnd, parseLogEnd } from "./log-end.ts";
 import { parseSummary, SUMMARY_BYTES_MAX, SUMMARY_PATH } from "./state-summary.ts";
 
 /** How to reach another member. */
@@ -217,11 +216,22 @@ export function stateSummary(
   });
 }
 
-/** The value is undefined if the peer does not know the request. */
+export const LOG_END_PATH = "/quord/log-end";
+
+/** The last entry of a member's log, committed or not. */
+export interface LogEnd {
+  readonly term: number;
+  readonly index: number;
+}
+
+/** The value is undefined for a peer that does not know the request, such as etcd. */
 export function fetchLogEnd(route: PeerRoute): Promise<PeerReply<LogEnd | undefined>> {
-  return ask<LogEnd | undefined>(route, { method: "GET", path: LOG_END_PATH }, (reply) => {
-    if (reply.status === 404) return value(undefined);
-    return reply.status === 200 ? value(parseLogEnd(bytesToText(reply.body))) : undefined;
+  const question: Question = { method: "GET", path: LOG_END_PATH };
+  return ask<LogEnd | undefined>(route, question, ({ status, body }) => {
+    if (status === 404) return value(undefined);
+    if (status !== 200) return undefined;
+    const { term, index } = JSON.parse(bytesToText(body)) as LogEnd;
+    return [term, index].every(Number.isSafeInteger) ? value({ term, index }) : undefined;
   });
 }
 

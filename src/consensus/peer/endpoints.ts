@@ -230,7 +230,7 @@ export function stateSummary(
   respond(response, 200, { "Content-Type": JSON_TYPE }, JSON.stringify(summary ?? null));
 }
 
-/** `GET /quord/log-end`, see `log-end.ts`. */
+/** `GET /quord/log-end` gives `{"term":3,"index":41}`, by which a takeover compares two members. */
 export const logEnd: Handler = ({ local }, request, response) => {
   if (request.method !== "GET") return notAllowed(response, "GET");
   respond(response, 200, { "Content-Type": JSON_TYPE }, JSON.stringify(local.inbox.logEnd()));

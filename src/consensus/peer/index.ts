@@ -10,12 +10,12 @@ export {
   fetchMembers,
   fetchReport,
   hashKv as fetchHashKv,
+  type LogEnd,
   logNotReached,
   version as fetchVersion,
   type PeerRoute,
 } from "./calls.ts";
 export { type Guard, type PeerLogger, REMOVED, type TransportOptions } from "./local.ts";
-export type { LogEnd } from "./log-end.ts";
 export { type PeerCounter, type PeerHistogram, PeerMetrics } from "./metrics.ts";
 export { createPeerServer } from "./server.ts";
 export { Transport } from "./transport.ts";

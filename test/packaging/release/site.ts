@@ -1,4 +1,5 @@
 /** The machines that the guides speak of: m1.example to m3.example, a workstation, and a second site. */
+import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import { run, writeTree } from "../../../tools/release/system.ts";

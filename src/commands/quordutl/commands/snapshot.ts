@@ -81,7 +81,7 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
     const acceptsDamage = flags["accept-damage"];
     const checks = {
       needsDigest: !skipsHashCheck,
-      // Scripts pass --skip-hash-check for every file, so that flag does not say that one is damaged.
+      // Scripts pass --skip-hash-check for every file, so it does not say that one is damaged.
       checksDigest: !acceptsDamage && !(isCalledEtcd && skipsHashCheck),
       acceptsDamage,
     };

@@ -56,8 +56,8 @@ type Findings = ReadonlyMap<string, Finding>;
 
 /**
  * Prints what it finds at each URL. Throws `Exit` if the old cluster may have a quorum, now or as
- * soon as this member starts, or if a member that is reached may have later writes. Throws FlagError
- * if `--certs` lacks the member's certificate.
+ * soon as this member starts, or if a member that is reached may have later writes. Throws
+ * FlagError if `--certs` lacks the member's certificate.
  */
 export async function checkOldCluster(utl: Utl, old: OldCluster, tls: PeerTlsFlags): Promise<void> {
   const config = configOf(old.self, tls);
