@@ -47,7 +47,7 @@ export interface DeclaredUser {
   readonly password: DeclaredPassword;
 }
 
-/** `keep` and `remove` come from `keepPassword`. `unstated` is only right for a user who has none. */
+/** `keep` and `remove` come from `keepPassword`. `unstated` suits only a user who has none. */
 export type DeclaredPassword =
   | { readonly kind: "set"; readonly text: string }
   | { readonly kind: "keep" | "remove" | "unstated" };
