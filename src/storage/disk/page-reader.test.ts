@@ -116,6 +116,21 @@ test("a read ahead that a cut overtakes does not fail the pages that remain", as
   assert.equal(await runSlices(file, fillOf(2)), 1);
 });
 
+test("a long page that was read last is read anew after a commit has reused its place", async () => {
+  const options = { io: new MemoryFiles(), cacheBytes: 0, growthBytes: PAGE };
+  const file = await PageFile.open("/pages", options);
+  for (const fill of [1, 2]) {
+    const commit = commitOf({ page: 2, count: 3, fill });
+    const { bytes } = commit.pages[0]!;
+    // The header has the page's number, the flag of a leaf, no rows, and two pages of overflow.
+    bytes.set([2, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 2, 0, 0, 0]);
+    file.source.checksums!.write(2, bytes);
+    await file.write(commit);
+    const page = file.source.readBriefly!(2)!;
+    assert.deepEqual([page.length, page.at(-1)], [3 * PAGE, fill]);
+  }
+});
+
 const BAD_PAGE = 12;
 const BAD_READ_MS = 7000;
 
