@@ -291,6 +291,11 @@ export class Db {
     return this.#reclaimer?.isDue(space) ?? false;
   }
 
+  /** Whether `shrink` would turn sparse leaves into free pages, which writes can use at once. */
+  canRepack(space: Space): boolean {
+    return this.#reclaimer?.wantsRepacking(space) ?? false;
+  }
+
   /**
    * Prepares the next commit to write about `pagesMax` pages more, by which the file gets smaller.
    * Unless a defragmentation is under way, it begins only work that frees much.

@@ -102,6 +102,16 @@ test("little gain is repacked in the background only when space is short", () =>
   assert.equal(store.db.canShrink("short"), false);
 });
 
+test("a nearly full file is repacked for a gain of a few hundredths", () => {
+  const store = filled(6000, 1000);
+  store.thin((number) => number % 20 === 0);
+  const before = store.usedPages;
+  assert.deepEqual([store.db.canRepack("short"), store.db.canRepack("tight")], [false, true]);
+  store.shrink(undefined, "tight");
+  assert.ok(store.usedPages < 0.97 * before, `${store.usedPages} of ${before} pages`);
+  store.verify();
+});
+
 test("a steady store is not rewritten again and again, even when space is short", () => {
   const store = filled(20_000, 300);
   const prng = new Prng(9);

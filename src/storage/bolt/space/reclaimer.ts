@@ -7,7 +7,11 @@ import { GAIN_BYTES_MIN, Shrinker, type Space } from "./shrink.ts";
 import { Slider } from "./slide.ts";
 
 /** The share of the pages in use that repacking must gain to begin in the background. */
-const GAIN_SHARE_MIN: Readonly<Record<Space, number>> = { ample: 1 / 4, short: 1 / 12 };
+const GAIN_SHARE_MIN: Readonly<Record<Space, number>> = {
+  ample: 1 / 4,
+  short: 1 / 12,
+  tight: 1 / 50,
+};
 /** The share of their length that neighbouring leaves must gain in a defragmentation. */
 const DEFRAGMENT_GAIN_SHARE_MIN = 1 / 64;
 /** The last leaves of the buckets are partly empty, and stay so. About this many pages are. */
@@ -75,7 +79,7 @@ export class Reclaimer {
   /** Whether `run` or a commit can make the file smaller. */
   isDue(space: Space): boolean {
     if (this.isDefragmenting) return !this.#freelist.isPinned;
-    return this.#shrinker.isDue(space) || this.#wantsRepacking(space);
+    return this.#shrinker.isDue(space) || this.wantsRepacking(space);
   }
 
   /** Whether the free pages at the end are worth a commit that changes nothing else. */
@@ -101,7 +105,7 @@ export class Reclaimer {
   /** The work in the background. Moving comes first, because it is what cuts the file. */
   *#tidy(trees: readonly Tree[], pagesMax: number, space: Space): Slices<void> {
     const repacker = this.#repacker;
-    if (!this.#wantsRepacking(space) || (!repacker.isUnderWay && this.#shrinker.isDue(space))) {
+    if (!this.wantsRepacking(space) || (!repacker.isUnderWay && this.#shrinker.isDue(space))) {
       return yield* this.#shrinker.run(trees, pagesMax, space);
     }
     if (!repacker.isUnderWay) this.#beginRepacking(trees, GAIN_SHARE_MIN[space] / 2);
@@ -133,7 +137,7 @@ export class Reclaimer {
    * A pass begins only when clients have made much new gain since the last one. So the work stays
    * in proportion to theirs, even where the estimate of the gain is wrong.
    */
-  #wantsRepacking(space: Space): boolean {
+  wantsRepacking(space: Space): boolean {
     if (this.#freelist.isPinned) return false;
     if (this.#repacker.isUnderWay) return true;
     const { runs, limit, pageSize } = this.#pager;

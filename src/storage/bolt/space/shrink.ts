@@ -7,18 +7,24 @@ import { type Pager } from "../pager.ts";
 import { type Tree } from "../tree.ts";
 import { BRANCHES_MAX, loading, openLeaf, openPath, Pass, type Path } from "./pass.ts";
 
-/** Whether the file is near its limit. Smaller gains are then worth their work. */
-export type Space = "ample" | "short";
+/** How near the file is to its limit. The nearer it is, the smaller the gains that are worth work. */
+export type Space = "ample" | "short" | "tight";
 
 /** In the background, shrinking the file by less than this is not worth the work. */
 export const GAIN_BYTES_MIN: Readonly<Record<Space, number>> = {
   ample: 1024 * 1024,
   short: 96 * 1024,
+  tight: 96 * 1024,
 };
 /** The file is not shrunk while less than this share of it is free. */
-const FREE_SHARE_MIN = 1 / 10;
+const FREE_SHARE_MIN: Readonly<Record<Space, number>> = {
+  ample: 1 / 10,
+  short: 1 / 10,
+  tight: 1 / 20,
+};
 /** Free pages that a pass leaves in the file, so that the next changes need not grow it. */
 const SLACK_SHARE = 1 / 16;
+const TIGHT_SLACK_SHARE = 1 / 40;
 const SLACK_PAGES = 16;
 /** A defragmentation ends after so many passes, however much is written during it. */
 const PASSES_MAX = 8;
@@ -79,7 +85,7 @@ export class Shrinker {
   #hasLongTail(space: Space): boolean {
     const { limit, pageSize } = this.#pager;
     const tail = this.#freelist.tail(limit);
-    return tail * pageSize >= GAIN_BYTES_MIN[space] && tail >= limit * FREE_SHARE_MIN;
+    return tail * pageSize >= GAIN_BYTES_MIN[space] && tail >= limit * FREE_SHARE_MIN[space];
   }
 
   /**
@@ -96,7 +102,7 @@ export class Shrinker {
     if (this.#passesLeft > 0) return true;
     this.#freePagesMin = Math.min(this.#freePagesMin, free + size * SLACK_SHARE);
     const isMuch =
-      free * this.#pager.pageSize >= GAIN_BYTES_MIN[space] && free >= size * FREE_SHARE_MIN;
+      free * this.#pager.pageSize >= GAIN_BYTES_MIN[space] && free >= size * FREE_SHARE_MIN[space];
     return isMuch && free >= this.#freePagesMin;
   }
 
@@ -115,7 +121,7 @@ export class Shrinker {
     this.#trimsAll ||= this.#hasLongTail(space);
     if (!this.#pass.isUnderWay) {
       if (!this.#wantsPass(space)) return;
-      this.#begin(trees);
+      this.#begin(trees, space === "tight" ? TIGHT_SLACK_SHARE : SLACK_SHARE);
     }
     const budget = new SliceBudget();
     for (let branches = 0; branches < BRANCHES_MAX && this.#pass.isUnderWay; branches++) {
@@ -137,10 +143,10 @@ export class Shrinker {
     return cost + (this.#movedNow - before) * 2 * PAGE_COST;
   }
 
-  #begin(trees: Iterable<Tree>): void {
+  #begin(trees: Iterable<Tree>, slackShare: number): void {
     const { size, free } = this.#sizes();
     const used = size - free;
-    const slack = this.#passesLeft > 0 ? 0 : used * SLACK_SHARE;
+    const slack = this.#passesLeft > 0 ? 0 : used * slackShare;
     // Each commit writes the upper branches anew. Without room for them, passes would never end.
     this.#goal = Math.ceil(used + slack) + (this.#passesLeft === PASSES_MAX ? 0 : SLACK_PAGES);
     this.#freeAtStart = free;
