@@ -92,6 +92,7 @@ const WITH_MUCH_WORK: readonly string[] = [
   "src/consensus/member/leases/new-leader.test.ts",
   "src/consensus/member/membership/leader-removal.test.ts",
   "src/consensus/member/replicas/voters.test.ts",
+  "src/consensus/member/space/history-rule.test.ts",
   "src/consensus/member/storage/compactor.test.ts",
   "src/server/api/audit/real-file.test.ts",
   "src/server/api/holders/store-shares.test.ts",

@@ -4,6 +4,7 @@ import { AppliedLog } from "./storage/applied-log.ts";
 import { Applier } from "./writes/applier.ts";
 import type { AutoCompactorOptions } from "./storage/auto-compactor.ts";
 import { ClusterLogger } from "./membership/cluster-logger.ts";
+import { ClusterQuota } from "./space/cluster-quota.ts";
 import { Compactor } from "./storage/compactor.ts";
 import { CorruptionChecker } from "./checks/corruption-checker.ts";
 import { DiskMonitor } from "./health/disk-monitor.ts";
@@ -25,6 +26,7 @@ import { LogSize } from "./storage/log-size.ts";
 import { LogWriter } from "./writes/log-writer.ts";
 import { LostProposals } from "./writes/lost-proposals.ts";
 import { LowSpaceCompactor } from "./space/low-space-compactor.ts";
+import { MachineLimits } from "./space/machine-limits.ts";
 import { Maintenance } from "./storage/maintenance.ts";
 import { MemberChanges } from "./writes/member-changes.ts";
 import { RaiseCheck } from "./membership/learner-limit.ts";
@@ -362,36 +364,43 @@ function newStorageParts(
 }
 
 function newSpaceParts(base: Base, { space, maintenance }: StorageParts): SpaceParts {
-  const { holdings } = base.state;
+  const { holdings, members, quota, store } = base.state;
   const isReplica = (): boolean => base.roleOf(base.memberId) === "replica";
   const spawn = (work: Promise<unknown>): void => base.spawn(work.catch(unlessStopped(base)));
-  const compactor = new LowSpaceCompactor({
-    ...compactingOptions(base),
-    every: base.every,
-    spawn,
-    isReplica,
+  const machine = new MachineLimits({
+    ...base,
     space,
-    store: base.state.store,
-    diskSpace: base.diskSpace,
     memory: () => ({
       usedBytes: holdings.memoryBytes,
       historyBytes: holdings.historyMemoryBytes,
       limitBytes: base.storeMemoryBytesMax(),
     }),
+    // A member publishes its client URLs through the log, after all that it has to catch up with.
+    hasJoined: () => (members.get(base.memberId)?.clientUrls.length ?? 0) > 0,
+  });
+  const compactor = new LowSpaceCompactor({
+    ...base,
+    ...compactingOptions(base),
+    spawn,
+    space,
+    store,
+    machine,
+    maintenance,
+    clusterQuota: new ClusterQuota({ ...base, space }),
+    role: () => {
+      if (isReplica()) return "replica";
+      return base.leadership.isOwn ? "leader" : "follower";
+    },
+    refuse: (cost) => spaceWaiters.release(cost),
     // Writes depend on this work, so it must not queue behind lists.
     runSlices: (slices) => base.promptSlicer.run(slices),
-    compacted: (revision) => maintenance.compacted(revision),
-    settled: () => maintenance.settled(),
-    defragment: () => maintenance.defragment(0),
-    metrics: base.metrics,
   });
-  const spaceWaiters = new SpaceWaiters({
+  const spaceWaiters: SpaceWaiters = new SpaceWaiters({
     ...base,
-    quota: base.state.quota,
+    quota,
     space,
     compactor,
     isReplica,
-    spawn,
   });
   return { lowSpaceCompactor: compactor, spaceWaiters };
 }

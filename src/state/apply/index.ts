@@ -19,6 +19,7 @@ export {
   Quota,
   QUOTA_BYTES_ADVISED_MAX,
   QUOTA_BYTES_DEFAULT,
+  ROOMY_SHARE,
 } from "./quota.ts";
 export type { MemberChange } from "./member-change.ts";
 export { hasUnclearOrigin } from "./origin.ts";

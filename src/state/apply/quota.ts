@@ -15,19 +15,44 @@ export const QUOTA_BYTES_ADVISED_MAX = 8 * 1024 ** 3;
 export const LEASE_COST = 64;
 const KEY_VALUE_OVERHEAD = 256;
 
+/** A store that takes less than this share of its quota loses no history for space. */
+export const ROOMY_SHARE = 0.75;
+
+type Sizes = Pick<Db, "sizeInPages" | "pageSize">;
+type FreePages = Pick<Db, "freePages" | "longestFreeRun">;
+
 /**
  * Tells whether a request fits into the quota of the page file. If not, `api/admission`
  * refuses the request, and `member/storage/quota-alarm.ts` raises the alarm.
  */
 export class Quota {
-  readonly #db: Pick<Db, "sizeInPages" | "pageSize">;
-  /** The quota in bytes; infinite if the quota is turned off. */
-  readonly bytesMax: number;
+  readonly #db: Sizes;
+  readonly #free: FreePages | undefined;
+  /** `--quota-backend-bytes`; infinite if the quota is turned off. */
+  readonly configuredBytes: number;
+  /** The quota of an earlier start, until the store fits the configured one: `stored-quota.ts`. */
+  earlierBytes = 0;
+  /** The largest quota of the other voters: `member/space/cluster-quota.ts`. */
+  peerBytes = 0;
 
-  /** `bytes` is the configured value: 0 means the default, a negative number no limit. */
-  constructor(db: Pick<Db, "sizeInPages" | "pageSize">, bytes: number) {
+  /**
+   * `bytes` is the configured value: 0 means the default, a negative number no limit. With `free`,
+   * a file of the quota's size still takes requests that fit into its free pages, unlike etcd's.
+   */
+  constructor(db: Sizes, bytes: number, free?: FreePages) {
     this.#db = db;
-    this.bytesMax = bytes < 0 ? Number.POSITIVE_INFINITY : bytes || QUOTA_BYTES_DEFAULT;
+    this.#free = free;
+    this.configuredBytes = bytes < 0 ? Number.POSITIVE_INFINITY : bytes || QUOTA_BYTES_DEFAULT;
+  }
+
+  /** The quota that other members are told. It leaves out theirs, or none could ever be lowered. */
+  get ownBytes(): number {
+    return Math.max(this.configuredBytes, this.earlierBytes);
+  }
+
+  /** The quota in effect. Without `--compact-on-low-space`, that is the configured one. */
+  get bytesMax(): number {
+    return Math.max(this.ownBytes, this.peerBytes);
   }
 
   get usedBytes(): number {
@@ -36,7 +61,10 @@ export class Quota {
 
   /** Whether a request of this cost fits. A request of cost 0 always fits. */
   hasSpace(cost: number): boolean {
-    return cost === 0 || this.usedBytes + cost < this.bytesMax;
+    if (cost === 0 || this.usedBytes + cost < this.bytesMax) return true;
+    const { pageSize } = this.#db;
+    if (this.#free === undefined || cost > this.#free.longestFreeRun * pageSize) return false;
+    return this.usedBytes - this.#free.freePages * pageSize + cost < this.bytesMax;
   }
 }
 

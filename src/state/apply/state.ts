@@ -42,6 +42,7 @@ import { PermissionCheck } from "./permissions.ts";
 import { LEASE_COST, Quota } from "./quota.ts";
 import { Replies } from "./replies.ts";
 import { StoredPosition } from "./stored-position.ts";
+import { readQuota, storeQuota } from "./stored-quota.ts";
 import { Unsupported } from "./unsupported.ts";
 import { applyWrite } from "./write.ts";
 
@@ -135,6 +136,7 @@ export class State {
   ignoredChanges = 0;
   /** Whether the log needs a snapshot soon, because the cluster version went down. */
   wantsSnapshot = false;
+  readonly #db: Db;
   readonly #stored: StoredPosition;
   readonly #clock: Clock;
   readonly #onRevision: (changes: ChangeList) => void;
@@ -148,7 +150,9 @@ export class State {
     this.auth = options.auth;
     this.#authRequests = new AuthRequests(options.auth, options.logger);
     this.alarms = new Alarms(options.db.bucket("alarm"));
-    this.quota = new Quota(options.db, options.quotaBytes);
+    const free = options.compactsOnLowSpace ? options.db : undefined;
+    this.quota = new Quota(options.db, options.quotaBytes, free);
+    this.#db = options.db;
     this.times = new Times(options.db.bucket(TIMES_BUCKET), options.store);
     this.holdings = new Holdings(options, this);
     this.settings = options;
@@ -162,6 +166,8 @@ export class State {
   restore(): void {
     this.alarms.restore();
     this.#stored.restore();
+    if (this.settings.compactsOnLowSpace)
+      this.quota.earlierBytes = readQuota(this.#db, this.store, this.quota);
     this.appliedTerm = this.#stored.term;
   }
 
@@ -189,6 +195,7 @@ export class State {
     this.alarms.replaceWith(other.alarms);
     this.times.replaceWith(other.times);
     this.holdings.replaceWith(other.holdings);
+    this.quota.earlierBytes = other.quota.earlierBytes;
     this.#stored.replaceWith(other.#stored);
     this.appliedIndex = position.index;
     this.appliedTerm = position.term;
@@ -402,6 +409,7 @@ export class State {
   /** Call this right before a commit: it stores how much of the log the page file will hold. */
   beforeCommit(): void {
     this.times.beforeCommit();
+    if (this.settings.compactsOnLowSpace) storeQuota(this.#db, this.quota);
     this.#stored.store({ index: this.appliedIndex, term: this.appliedTerm });
   }
 }

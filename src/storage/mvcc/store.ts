@@ -266,8 +266,9 @@ export class Store {
   }
 
   /** See `compaction/revision-to-free.ts`. Undefined, too, while a compaction is pending. */
-  *revisionToFree(bytes: number): Slices<number | undefined> {
-    return this.#compactions.pending > 0 ? undefined : yield* revisionToFree(this.#state, bytes);
+  *revisionToFree(bytes: number, revisionMax = this.currentRevision): Slices<number | undefined> {
+    if (this.#compactions.pending > 0) return undefined;
+    return yield* revisionToFree(this.#state, { bytes, revisionMax });
   }
 
   /** Leaves only the newest scheduled compaction, which does the work of all. None may be running. */

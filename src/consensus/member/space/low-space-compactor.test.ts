@@ -2,32 +2,70 @@ import assert from "node:assert/strict";
 import { type Cluster, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import { textToBytes } from "../../../common/base/index.ts";
 import { prefixRange, RPC } from "../../../wire/proto/index.ts";
-import { compact, FILLING_FLAGS, put, QUOTA_BYTES, QUOTA_FLAG, write } from "./testkit.ts";
+import { compact, FILLING_FLAGS, put, QUOTA_BYTES, QUOTA_FLAG, restart, write } from "./testkit.ts";
 
 const COMPACTED = "space is short; compacted the oldest revisions";
-const IN_VAIN = "space is short, and compacting would not help; delete keys or raise the quota";
-const STAYS = "space is short on another member; defragment it or raise its quota, then disarm";
+const IN_VAIN =
+  "space is short, and compacting would not help; delete keys or raise --quota-backend-bytes";
+const STAYS =
+  "space is short on another member; raise its --quota-backend-bytes, or compact and defragment, then disarm";
 
 const spaceTest = testWith({ flags: [QUOTA_FLAG] });
 const isAlarmed = ({ leader }: Cluster): boolean => leader.member.state.alarms.hasNoSpace;
 
 testWith({ size: 3, flags: [QUOTA_FLAG, "--auto-compaction-retention=24h"] })(
-  "three members take four times their quota, keep the newer history, and only the leader compacts",
+  "three members take twice their quota, keep the newer history, and only the leader compacts",
   async (cluster) => {
     const { leader, followers } = cluster;
     const { store, quota } = leader.member.state;
-    assert.equal(await write(cluster, 60), 60);
+    assert.equal(await write(cluster, 90), 90);
     assert.equal(store.compactedRevision, -1, "there is room");
-    for (let round = 0; round < 340; round++) {
+    for (let round = 0; round < 120; round++) {
       assert.equal(await write(cluster, 1), 1);
-      assert.ok(store.currentRevision - store.compactedRevision >= 40, "history is kept");
-      assert.ok(quota.usedBytes < 0.8 * QUOTA_BYTES);
+      assert.ok(store.currentRevision - store.compactedRevision >= 80, "history is kept");
+      assert.ok(quota.usedBytes < QUOTA_BYTES);
     }
     const counts = [leader, ...followers].map((s) => s.member.metrics.lowSpace.compactions);
     assert.deepEqual(counts, [leader.logged(COMPACTED).length, 0, 0]);
-    assert.ok(10 <= counts[0]! && counts[0]! <= 20, `${counts[0]} compactions`);
+    assert.ok(15 <= counts[0]! && counts[0]! <= 25, `${counts[0]} compactions`);
   },
 );
+
+for (const keys of [78, 88]) {
+  spaceTest(`a mistaken delete of half of ${keys} keys stays in the history`, async (cluster) => {
+    const { leader, sleep } = cluster;
+    for (let i = 0; i < keys; i++) await put(leader, `team ${i % 2}/${i}`);
+    await leader.call(RPC.KV.DeleteRange, prefixRange(textToBytes("team 1/")));
+    await sleep(1000);
+    assert.equal(await write(cluster, 2), 2);
+    await restart(leader, []);
+    await sleep(5000);
+    assert.equal(leader.member.state.store.compactedRevision, -1);
+  });
+}
+
+spaceTest("old history makes room early, and the last hour stays", async (cluster) => {
+  const { leader, sleep } = cluster;
+  const { store } = leader.member.state;
+  const { now } = leader.time;
+  let skippedMs = 0;
+  Object.assign(leader.time, { now: () => now() + skippedMs });
+  const pass = async (minutes: number): Promise<void> => {
+    skippedMs += minutes * 60_000;
+    await sleep(3000);
+  };
+  await write(cluster, 8);
+  const old = store.currentRevision;
+  await pass(10);
+  await write(cluster, 80);
+  await pass(55);
+  assert.equal(store.compactedRevision, -1);
+  await pass(5);
+  assert.equal(store.compactedRevision, old);
+  await pass(60);
+  const share = leader.member.db.inUseBytes / QUOTA_BYTES;
+  assert.ok(0.65 < share && share < 0.75, `${share} of the quota is in use`);
+});
 
 spaceTest("beside keys that take most of the quota, the history stays short", async (cluster) => {
   assert.equal(await write(cluster, 80, (i) => `key ${i}`), 80);
@@ -108,46 +146,19 @@ testWith({ size: 3, flags: [QUOTA_FLAG] })(
   },
 );
 
-const roomyTest = testWith({ size: 3 });
-
-/** Fills a follower that does not compact itself with `keys` keys, and then with history. */
-async function fillFollower(cluster: Cluster, keys: number, flags: string[] = []): Promise<void> {
-  const { follower } = cluster;
-  await follower.stop();
-  follower.flags = [...FILLING_FLAGS, ...flags];
-  await follower.start();
-  for (let i = 0; (await put(follower, `key ${Math.min(i, keys)}`)) === "ok"; i++)
-    await cluster.sleep(200);
-}
-
-for (const keys of [0, 80]) {
-  roomyTest(
-    `a leader with room compacts for a full follower with ${keys} keys`,
-    async (cluster) => {
-      await fillFollower(cluster, keys, ["--auto-disarm-nospace"]);
-      await cluster.sleep(1000);
-      await cluster.follower.call(RPC.Maintenance.Defragment, {});
-      await cluster.sleep(9000);
-      assert.equal(await put(cluster.follower, "more"), "ok");
-      assert.equal(cluster.leader.logged(STAYS).length, 0);
-    },
-  );
-}
-
-roomyTest("an alarm that its member never clears costs one compaction", async (cluster) => {
-  await fillFollower(cluster, 0);
-  await cluster.sleep(20_000);
-  const counts = [COMPACTED, STAYS].map((message) => cluster.leader.logged(message).length);
-  assert.deepEqual(counts, [1, 1]);
-});
-
-roomyTest("keys that fill a follower cost no history, and get a warning", async (cluster) => {
-  await write(cluster, 3);
-  await fillFollower(cluster, 200);
-  await cluster.sleep(10_000);
-  const counts = [COMPACTED, STAYS].map((message) => cluster.leader.logged(message).length);
-  assert.deepEqual(counts, [0, 1]);
-});
+testWith({ size: 3 })(
+  "the alarm of a member with a smaller, fixed quota costs no history, and gets a warning",
+  async (cluster) => {
+    const { leader, follower, sleep, until } = cluster;
+    await restart(follower, FILLING_FLAGS);
+    while ((await put(follower, "updated")) === "ok") await sleep(200);
+    await sleep(10_000);
+    assert.equal(leader.member.state.store.compactedRevision, -1);
+    assert.equal(leader.logged(STAYS).length, 1);
+    await restart(follower, []);
+    await until(() => !isAlarmed(cluster));
+  },
+);
 
 testWith({ flags: ["--quota-backend-bytes=393216"] })(
   "under a tiny quota, the gaps that a defragmentation leaves do not keep the alarm",

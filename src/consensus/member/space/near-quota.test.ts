@@ -9,7 +9,8 @@ import { compact, FILLING_FLAGS, put, QUOTA_BYTES, QUOTA_FLAG, write } from "./t
 const { KV, Maintenance } = RPC;
 const plain = testWith({ flags: FILLING_FLAGS });
 const compacting = testWith({ flags: [QUOTA_FLAG] });
-const WARNING = "space is short, and compacting would not help; delete keys or raise the quota";
+const WARNING =
+  "space is short, and compacting would not help; delete keys or raise --quota-backend-bytes";
 
 plain("a compaction that changes every leaf raises no alarm", async ({ leader, sleep }) => {
   const { quota } = leader.member.state;

@@ -1,22 +1,26 @@
 import { api } from "../../../wire/proto/index.ts";
 import type { Db } from "../../../storage/bolt/index.ts";
-import type { State } from "../../../state/apply/index.ts";
+import { ROOMY_SHARE, type State } from "../../../state/apply/index.ts";
+import type { TimePort } from "../ports.ts";
+import type { Limit, Situation } from "./space-plan.ts";
 
 /** How often `SpaceGauge.sample` is to be called. */
 export const SAMPLE_MS = 100;
 /** The part of the recent growth that one sample forgets. About a second is remembered. */
 const FORGOTTEN = SAMPLE_MS / 1000;
-/**
- * Space is short when less than this share of the quota is left. A member that compacts for space
- * begins earlier, so that its file stays below the 80 % at which the alerts warn.
- */
-const SHORT_SHARE = { usual: 0.1, compacting: 0.25 };
-/** A file is near the quota when less than this share is left, however much of the file is free. */
-const NEAR_SHARE = SHORT_SHARE.compacting;
+/** A file is nearly full when less than this share of the quota is left. */
+const LEFT_SHARE = 0.1;
+/** How far `comingBytes` looks ahead. Making room in a large store takes about that long. */
+const COMING_MS = 60_000;
+/** About what a put stores besides its key and value. */
+const RECORD_BYTES = 64;
+/** A revision is old after an hour. Its age is known to five minutes. */
+const AGE = { oldMs: 3_600_000, stepMs: 300_000 };
 
 export interface SpaceGaugeOptions {
   readonly db: Pick<Db, "sizeInPages" | "freePages" | "waitingPages" | "inUseBytes" | "pageSize">;
-  readonly state: Pick<State, "quota" | "alarms" | "members">;
+  readonly state: Pick<State, "quota" | "alarms" | "members" | "store">;
+  readonly time: Pick<TimePort, "now">;
   readonly memberId: bigint;
   readonly compactsOnLowSpace: boolean;
 }
@@ -26,10 +30,20 @@ export class SpaceGauge {
   readonly #options: SpaceGaugeOptions;
   #sampledBytes = Number.POSITIVE_INFINITY;
   #growthBytes = 0;
-  /** Whether writes wait for space. `SpaceWaiters` sets it. */
-  isAwaited = false;
-  /** Whether the history is about to fill the disk or the memory. `LowSpaceCompactor` sets it. */
-  isCrowded = false;
+  /** The store at the latest sample. */
+  #stored = { revision: 0, currentBytes: Infinity, putBytes: Infinity };
+  /** What the puts between the last two samples have added, and the revision before them. */
+  #written = { bytes: 0, afterRevision: 0 };
+  /**
+   * Revisions of the last hour, oldest first, and when this member had them. No wall clock takes
+   * part, so no jump of one costs history. For an hour after a start, no revision is old.
+   */
+  readonly #marks: { readonly revision: number; readonly atMs: number }[] = [];
+  #oldRevision = 0;
+  /** Whether the latest puts have mostly added new keys. */
+  addsKeys = false;
+  /** The cost of the oldest write that waits for space; 0 if none waits. `SpaceWaiters` sets it. */
+  awaitedBytes = 0;
 
   constructor(options: SpaceGaugeOptions) {
     this.#options = options;
@@ -65,9 +79,26 @@ export class SpaceGauge {
     return this.#growthBytes;
   }
 
-  /** What the content leaves of the quota after another such second. It can be negative. */
-  get roomBytes(): number {
-    return this.quotaBytes - this.contentBytes - this.#growthBytes;
+  /** What writes would add in `COMING_MS` at their present pace. It is 0 as soon as they pause. */
+  get comingBytes(): number {
+    return Math.min(this.#written.bytes / SAMPLE_MS, this.#growthBytes / 1000) * COMING_MS;
+  }
+
+  get quota(): Limit {
+    const { currentBytes, historyBytes } = this.#options.state.store;
+    // The history has its part of the unused ends of pages, which at most double a record.
+    const factor = Math.min(2, this.inUseBytes / Math.max(1, currentBytes + historyBytes));
+    const { quotaBytes: limitBytes, inUseBytes: usedBytes } = this;
+    return { limitBytes, usedBytes, historyBytes: factor * historyBytes };
+  }
+
+  get revisions(): Omit<Situation["revisions"], "exhausted"> {
+    const current = this.#options.state.store.currentRevision;
+    return { old: this.#oldRevision, beforeWrites: this.#written.afterRevision, current };
+  }
+
+  get isAwaited(): boolean {
+    return this.awaitedBytes > 0;
   }
 
   /** Whether any member has raised the alarm NOSPACE. */
@@ -75,9 +106,10 @@ export class SpaceGauge {
     return this.#options.state.alarms.hasNoSpace;
   }
 
-  get hasOwnAlarm(): boolean {
+  get alarm(): Situation["alarm"] {
     const { state, memberId } = this.#options;
-    return state.alarms.get(memberId, api.ALARM_TYPE.NOSPACE) !== undefined;
+    if (!this.isAlarmed) return "none";
+    return state.alarms.get(memberId, api.ALARM_TYPE.NOSPACE) === undefined ? "other" : "own";
   }
 
   /** The ids of the other members that have raised it, and are still in the cluster. */
@@ -87,24 +119,50 @@ export class SpaceGauge {
     return ids.filter((id) => id !== memberId && state.members.get(id) !== undefined);
   }
 
-  /** Writes are refused by the size of the file, however much of it a compaction has freed. */
+  /** The alarm goes by the size of the file, however much of it a compaction has freed. */
   get isFileNearlyFull(): boolean {
-    return this.fileBytes > (1 - SHORT_SHARE.usual) * this.quotaBytes;
+    return this.fileBytes > (1 - LEFT_SHARE) * this.quotaBytes;
+  }
+
+  /** Repacking can make the file grow for a while, which only a member that compacts can afford. */
+  get isTight(): boolean {
+    return this.isFileNearlyFull && this.#options.compactsOnLowSpace;
   }
 
   isNearQuota(): boolean {
-    return this.fileBytes >= (1 - NEAR_SHARE) * this.quotaBytes;
+    return this.fileBytes >= ROOMY_SHARE * this.quotaBytes;
   }
 
+  /** Whether the content will soon fill the quota, or make a member compact for space. */
   get isShort(): boolean {
-    if (this.isAlarmed || this.isAwaited || this.isCrowded) return true;
-    const share = this.#options.compactsOnLowSpace ? SHORT_SHARE.compacting : SHORT_SHARE.usual;
-    return this.roomBytes < share * this.quotaBytes;
+    if (this.isAlarmed || this.isAwaited) return true;
+    const share = this.#options.compactsOnLowSpace ? ROOMY_SHARE : 1 - LEFT_SHARE;
+    return this.contentBytes + this.#growthBytes > share * this.quotaBytes;
   }
 
   sample(): void {
     const added = Math.max(0, this.contentBytes - this.#sampledBytes);
     this.#growthBytes = this.#growthBytes * (1 - FORGOTTEN) + added;
     this.#sampledBytes = this.contentBytes;
+    this.#sampleWrites();
+    this.#sampleAge();
+  }
+
+  /** Deletes do not count, since none is ever refused for space. */
+  #sampleWrites(): void {
+    const { currentRevision: revision, currentBytes, counters } = this.#options.state.store;
+    const putBytes = counters.putBytes + RECORD_BYTES * counters.puts;
+    const bytes = Math.max(0, putBytes - this.#stored.putBytes);
+    if (bytes > 0) this.addsKeys = currentBytes - this.#stored.currentBytes > bytes / 2;
+    this.#written = { bytes, afterRevision: this.#stored.revision };
+    this.#stored = { revision, currentBytes, putBytes };
+  }
+
+  #sampleAge(): void {
+    const atMs = this.#options.time.now();
+    if (atMs - (this.#marks.at(-1)?.atMs ?? -Infinity) < AGE.stepMs) return;
+    this.#marks.push({ revision: this.#stored.revision, atMs });
+    while (atMs - this.#marks[0]!.atMs >= AGE.oldMs)
+      this.#oldRevision = this.#marks.shift()!.revision;
   }
 }

@@ -62,6 +62,7 @@ for (const [size, writers, valueBytes] of [
       };
       await rewrite(servers, { writers, valueBytes, totalBytes: 10 * QUOTA_BYTES });
       await until(hasBackedUpAll);
+      for (const server of servers) assert.equal(await put(server, "own/0"), "ok");
       await until(() => servers.every(({ member }) => member.state.quota.usedBytes < QUOTA_BYTES));
       assert.equal(leader.member.state.alarms.hasNoSpace, false);
     },
@@ -75,11 +76,19 @@ spaceTest("the rewrites of a user without the role root pass too", async (cluste
 
 testWith({ size: 3, flags: ["--compact-on-low-space=false"] })(
   "a follower compacts for its writes if the leader never does",
-  async ({ follower }) => {
+  async ({ follower, servers }) => {
+    // Like etcd, the others do not tell their quota.
+    for (const { inbox } of servers) {
+      const { server, cluster, storage } = inbox.version();
+      inbox.version = () => ({ server, cluster, storage });
+    }
     await follower.stop();
     follower.flags = [QUOTA_FLAG, "--compact-on-low-space"];
     await follower.start();
-    await rewrite([follower], { writers: 4 });
+    await rewrite([follower], { writers: 4, totalBytes: 1.2 * QUOTA_BYTES });
+    await follower.member.committed();
+    await rewrite([follower], { writers: 4, totalBytes: QUOTA_BYTES / 2 });
+    assert.ok(follower.member.metrics.lowSpace.compactions > 0);
   },
 );
 
@@ -119,7 +128,7 @@ spaceTest("a delete does not overtake the caller's put that waits for space", as
 spaceTest("a write that can never fit costs no history", async (cluster) => {
   const { leader } = cluster;
   await write(cluster, 10);
-  await write(cluster, 60, (i) => `key ${i}`);
+  await write(cluster, 70, (i) => `key ${i}`);
   assert.equal(await leader.outcome(KV.Put, request("large", 1_500_000)), "noSpace");
   assert.equal(leader.member.state.store.compactedRevision, -1);
 });
@@ -163,43 +172,13 @@ testWith({ size: 3, flags: [QUOTA_FLAG] })(
   async (cluster) => {
     const { leader, follower } = cluster;
     await write(cluster, 10);
-    await write(cluster, 60, (i) => `key ${i}`);
+    await write(cluster, 70, (i) => `key ${i}`);
     assert.equal(await follower.outcome(KV.Put, request("large", 1_500_000)), "noSpace");
     assert.equal(await put(follower, "small"), "ok");
     await cluster.sleep(2000);
     assert.equal(leader.member.state.store.compactedRevision, -1);
   },
 );
-
-const roomyTest = testWith({ size: 3 });
-
-async function restartWithSmallQuota(server: Server): Promise<void> {
-  await server.stop();
-  server.flags = [QUOTA_FLAG];
-  await server.start();
-}
-
-roomyTest("a follower whose quota is below the current keys costs no history", async (cluster) => {
-  const { leader, follower } = cluster;
-  await restartWithSmallQuota(follower);
-  for (let i = 0; i < 30; i++) await leader.call(KV.Put, request(`key ${i % 10}`, 500_000));
-  await cluster.sleep(1000);
-  assert.equal(await put(follower, "a"), "noSpace");
-  await cluster.sleep(2000);
-  assert.ok(leader.member.state.store.compactedRevision < 20, "most of the history is left");
-});
-
-roomyTest("a replica with a small quota refuses only its own writes", async (cluster) => {
-  const { leader } = cluster;
-  await cluster.sleep(6000);
-  const replica = await cluster.join("replica");
-  await restartWithSmallQuota(replica);
-  await rewrite([leader], { valueBytes: 500_000, totalBytes: 2 * QUOTA_BYTES });
-  await cluster.sleep(1000);
-  assert.equal(await put(replica, "a"), "noSpace");
-  assert.equal(await put(leader, "a"), "ok");
-  assert.equal(leader.member.state.store.compactedRevision, -1);
-});
 
 testWith({ size: 1, flags: [QUOTA_FLAG] })(
   "the writes at a replica wait for the leader's compactions",

@@ -9,11 +9,10 @@ const WAIT_MS_MAX = 10_000;
 export interface SpaceWaitersOptions {
   readonly compactsOnLowSpace: boolean;
   readonly quota: Pick<Quota, "hasSpace">;
-  readonly space: Pick<SpaceGauge, "isAlarmed" | "isAwaited" | "isFileNearlyFull">;
+  readonly space: Pick<SpaceGauge, "isAlarmed" | "awaitedBytes" | "isFileNearlyFull">;
   readonly isReplica: () => boolean;
-  readonly compactor: Pick<LowSpaceCompactor, "canFreeFor" | "freeFor">;
+  readonly compactor: Pick<LowSpaceCompactor, "canFreeFor">;
   readonly time: Pick<TimePort, "now">;
-  readonly spawn: (work: Promise<unknown>) => void;
 }
 
 interface Waiter {
@@ -23,7 +22,7 @@ interface Waiter {
 }
 
 /**
- * The writes that do not fit into the quota, and wait until history has been removed for them.
+ * The writes that do not fit into the quota, and wait until `LowSpaceCompactor` has made room.
  * Clients can write faster than a compaction frees pages, so compacting early is not enough.
  *
  * A cost is in bytes, as `Quota` counts it. The callers bound the number of writes that wait.
@@ -32,7 +31,6 @@ export class SpaceWaiters {
   readonly #options: SpaceWaitersOptions;
   /** Oldest first. */
   #waiters: Waiter[] = [];
-  #isFreeing = false;
 
   constructor(options: SpaceWaitersOptions) {
     this.#options = options;
@@ -59,18 +57,17 @@ export class SpaceWaiters {
 
   /** Resolves to true when the write fits, and to false if no space can be freed for it in time. */
   wait(cost: number): Promise<boolean> {
-    const { space, time, spawn } = this.#options;
+    const { space, time } = this.#options;
     if (!this.isOpen) return Promise.resolve(false);
     return new Promise((resolve) => {
       this.#waiters.push({ cost, deadline: time.now() + WAIT_MS_MAX, resolve });
-      space.isAwaited = true;
-      if (!this.#isFreeing) spawn(this.#free());
+      space.awaitedBytes = this.#waiters[0]!.cost;
     });
   }
 
   /**
    * Ends the wait of the writes that fit, that have waited too long, or that cost `hopelessCost` or
-   * more. Call it at intervals too, since writes may fit long before a defragmentation ends.
+   * more. Call it at intervals.
    */
   release(hopelessCost = Number.POSITIVE_INFINITY): void {
     if (this.#waiters.length === 0) return;
@@ -84,16 +81,6 @@ export class SpaceWaiters {
       else staying.push(waiter);
     }
     this.#waiters = staying;
-    space.isAwaited = staying.length > 0;
-  }
-
-  async #free(): Promise<void> {
-    this.#isFreeing = true;
-    while (this.#waiters.length > 0) {
-      const { cost } = this.#waiters[0]!;
-      const isHopeful = await this.#options.compactor.freeFor(cost);
-      this.release(isHopeful ? undefined : cost);
-    }
-    this.#isFreeing = false;
+    space.awaitedBytes = staying[0]?.cost ?? 0;
   }
 }

@@ -33,6 +33,12 @@ export async function compact(server: Server, physical: boolean): Promise<void> 
   await server.call(RPC.KV.Compact, { revision, physical });
 }
 
+export async function restart(server: Server, flags: readonly string[]): Promise<void> {
+  await server.stop();
+  server.flags = flags;
+  await server.start();
+}
+
 export async function disarm(server: Server): Promise<void> {
   const action = api.ALARM_ACTION.DEACTIVATE;
   const alarm = api.ALARM_TYPE.NOSPACE;

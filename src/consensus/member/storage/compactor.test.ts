@@ -280,7 +280,7 @@ function onSlowDisk(compactionBatch = 1000) {
     db,
     state,
     pageFile,
-    space: { isNearQuota: () => false },
+    space: { isNearQuota: () => false, isTight: false },
     logged: async () => {},
     slicer: Slicer.alone({ time, pageFile }),
     batchOperationsMax: 10_000,

@@ -23,6 +23,7 @@ export interface MaintenanceOptions {
     | "isCutDue"
     | "requestCommit"
     | "requestCut"
+    | "space"
     | "written"
   >;
   readonly compactor: Pick<Compactor, "finished">;
@@ -83,6 +84,12 @@ export class Maintenance {
     const { pages } = this.#options;
     const operations = pages.compactionOperations;
     await this.#commitUntil(() => pages.durable.compactionOperations >= operations);
+  }
+
+  /** Commits without pauses while the repacking of a nearly full file has pages to free. */
+  repack(): Promise<void> {
+    const { db, pages } = this.#options;
+    return this.#commitUntil(() => pages.space !== "tight" || !db.canRepack("tight"));
   }
 
   /**

@@ -59,7 +59,7 @@ export interface PageCommitterOptions {
   readonly db: Db;
   readonly state: State;
   readonly pageFile: PageFilePort;
-  readonly space: Pick<SpaceGauge, "isNearQuota">;
+  readonly space: Pick<SpaceGauge, "isNearQuota" | "isTight">;
   /** Resolves when the log on the disk has all entries that were applied before the call. */
   readonly logged: () => Promise<void>;
   readonly slicer: Slicer;
@@ -154,11 +154,13 @@ export class PageCommitter {
   }
 
   get #canTidy(): boolean {
-    return this.#db.canShrink(this.#space) || this.isCutDue || this.#state.times.wantsPruning;
+    return this.#db.canShrink(this.space) || this.isCutDue || this.#state.times.wantsPruning;
   }
 
-  get #space(): Space {
-    return this.#options.space.isNearQuota() ? "short" : "ample";
+  get space(): Space {
+    const { space } = this.#options;
+    if (space.isTight) return "tight";
+    return space.isNearQuota() ? "short" : "ample";
   }
 
   /**
@@ -247,9 +249,9 @@ export class PageCommitter {
 
   /** Repacks some leaves, or moves some pages from the end of the file into free pages. */
   *#shrink(): Slices<void> {
-    const space = this.#space;
+    const { space } = this;
     if (!this.#db.canShrink(space)) return;
-    const isUrgent = space === "short" || this.#db.isDefragmenting;
+    const isUrgent = space !== "ample" || this.#db.isDefragmenting;
     yield* this.#db.shrink(isUrgent ? MOVED_PAGES_MAX.urgent : MOVED_PAGES_MAX.calm, space);
   }
 

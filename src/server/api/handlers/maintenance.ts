@@ -10,7 +10,6 @@ import {
   REQUEST,
 } from "../../../wire/proto/index.ts";
 import { hashAll } from "../../../storage/mvcc/index.ts";
-import { QUOTA_BYTES_DEFAULT } from "../../../state/apply/index.ts";
 import { SERVER_VERSION, shortVersion } from "../../../state/cluster/index.ts";
 import { ImageCancelled } from "../../../consensus/member/index.ts";
 import type { UnaryCall } from "../unary-call.ts";
@@ -28,7 +27,8 @@ export function status(context: HandlerContext, bytes: Uint8Array, call: UnaryCa
     version: SERVER_VERSION,
     dbSize: db.sizeInPages * db.pageSize,
     dbSizeInUse: db.inUseBytes,
-    dbSizeQuota: context.limits.quotaBytes || QUOTA_BYTES_DEFAULT,
+    // A quota that is turned off is shown as it was given.
+    dbSizeQuota: context.limits.quotaBytes < 0 ? context.limits.quotaBytes : state.quota.bytesMax,
     leader,
     raftIndex: member.committedIndex,
     raftTerm: context.raftTerm,

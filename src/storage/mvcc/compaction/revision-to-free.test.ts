@@ -54,6 +54,8 @@ test("a compaction to the revision frees what was asked for, however the bytes a
   for (let i = 0; i <= 30; i++) put(store, "large", 10_000);
   const revision = file.run(store.revisionToFree(100_000))!;
   assert.equal(revision, store.currentRevision - 20);
+  assert.equal(file.run(store.revisionToFree(100_000, revision - 3)), revision - 3);
+  assert.equal(file.run(store.revisionToFree(100_000, 20_000)), undefined);
   store.compact(revision);
   assert.equal(file.run(store.revisionToFree(1)), undefined, "a compaction is pending");
   assert.equal(file.run(store.runCompaction()).deleted, 10);

@@ -11,17 +11,21 @@ const GROUPS_PER_DOUBLING = 64;
 const GROUPS = 54 * GROUPS_PER_DOUBLING;
 
 /**
- * About the lowest revision whose compaction removes `bytes` of history, or all of it if there is
- * less. Undefined if no compaction would remove anything, or if one was scheduled meanwhile. No
- * compaction may be pending at the start, since only compactions move rows. It reads no page.
+ * About the lowest revision whose compaction removes `bytes` of history, or else all the history
+ * that a compaction at `revisionMax` would. Undefined if that is nothing, or if a compaction was
+ * scheduled meanwhile. No compaction may be pending at the start, since only compactions move rows.
+ * It reads no page.
  */
-export function* revisionToFree(state: StoreState, bytes: number): Slices<number | undefined> {
+export function* revisionToFree(
+  state: StoreState,
+  { bytes, revisionMax }: { readonly bytes: number; readonly revisionMax: number },
+): Slices<number | undefined> {
   const { index, currentRevision, compactedRevision } = state;
   const { rows } = index;
   // For each group: the bytes that compacting it removes, and the revision that removes them all.
   const [removed, revisions] = [new Float64Array(GROUPS), new Float64Array(GROUPS)];
   const add = (row: number, revision: number): void => {
-    if (revision > currentRevision) return;
+    if (revision > revisionMax) return;
     const group = Math.floor(GROUPS_PER_DOUBLING * Math.log2(1 + currentRevision - revision));
     removed[group]! += storedBytes(rows.recordBytes(row));
     revisions[group] = Math.max(revisions[group]!, revision);

@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { type Cluster, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
+import { RPC } from "../../../wire/proto/index.ts";
+import { compact, put, QUOTA_BYTES, QUOTA_FLAG, restart, write } from "./testkit.ts";
+
+const TOO_SMALL = "--quota-backend-bytes is too small for the store; using a larger quota";
+const SMALL_BYTES = QUOTA_BYTES / 4;
+const SMALL_FLAG = `--quota-backend-bytes=${SMALL_BYTES}`;
+
+const single = testWith({ flags: [QUOTA_FLAG] });
+const three = testWith({ size: 3, flags: [QUOTA_FLAG] });
+
+const quotaOf = async (server: Server): Promise<number> =>
+  (await server.call(RPC.Maintenance.Status, {})).dbSizeQuota;
+
+async function assertHarmless({ sleep }: Cluster, server: Server, source: string): Promise<void> {
+  assert.equal(await put(server, "updated"), "ok");
+  await sleep(2000);
+  const { store, alarms } = server.member.state;
+  assert.deepEqual([store.compactedRevision, alarms.hasNoSpace], [-1, false]);
+  assert.equal(server.logged(TOO_SMALL).at(-1)?.["taken-from"], source);
+  assert.equal(await quotaOf(server), QUOTA_BYTES);
+}
+
+single("a smaller quota takes effect only when the store fits", async (cluster) => {
+  const { leader, sleep } = cluster;
+  await write(cluster, 40);
+  for (let start = 0; start < 2; start++) {
+    await restart(leader, [SMALL_FLAG]);
+    await assertHarmless(cluster, leader, "an earlier start");
+  }
+  await compact(leader, true);
+  await leader.put("small");
+  await sleep(1000);
+  assert.equal(await quotaOf(leader), SMALL_BYTES);
+  assert.equal(await write(cluster, 40), 40);
+  assert.ok(leader.member.db.inUseBytes < SMALL_BYTES);
+});
+
+single("a file without a stored quota is not compacted to a far smaller one", async (cluster) => {
+  const { leader } = cluster;
+  await restart(leader, ["--compact-on-low-space=false"]);
+  await write(cluster, 40);
+  await restart(leader, [SMALL_FLAG]);
+  assert.equal(await write(cluster, 3), 3);
+  assert.equal(leader.member.state.store.compactedRevision, -1);
+});
+
+three("a quota that all members have lowered takes effect", async (cluster) => {
+  const { servers, sleep } = cluster;
+  await write(cluster, 40);
+  for (const server of servers) await restart(server, [SMALL_FLAG]);
+  await assertHarmless(cluster, servers[0]!, "an earlier start");
+  await compact(cluster.leader, true);
+  await cluster.leader.put("small");
+  await sleep(7000);
+  assert.deepEqual(await Promise.all(servers.map(quotaOf)), Array(3).fill(SMALL_BYTES));
+});

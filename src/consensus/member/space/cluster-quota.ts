@@ -1,0 +1,84 @@
+import { ROOMY_SHARE, type State } from "../../../state/apply/index.ts";
+import type { BasicLogger, NetworkPort, TimePort } from "../ports.ts";
+import type { SpaceGauge } from "./space-gauge.ts";
+
+/** The other voters are first asked when the file takes this share of the configured quota. */
+const ASKING_SHARE = 1 / 2;
+const ASK_INTERVAL_MS = 5000;
+
+export interface ClusterQuotaOptions {
+  readonly memberId: bigint;
+  readonly state: Pick<State, "quota" | "members">;
+  readonly space: Pick<SpaceGauge, "fileBytes" | "inUseBytes">;
+  readonly network: Pick<NetworkPort, "activeSince" | "version">;
+  readonly time: Pick<TimePort, "now">;
+  readonly spawn: (work: Promise<unknown>) => void;
+  readonly logger: BasicLogger;
+}
+
+interface Peer {
+  /** Its last answer; 0 if it has given none, or runs etcd. */
+  quotaBytes: number;
+  askedAt: number;
+  /** The first request, which may have failed. */
+  readonly firstAsked: Promise<void>;
+}
+
+/**
+ * Makes this member go by the largest quota among the voters. Each member stores all that the
+ * others accept, so a smaller quota could only cost the cluster its history, or refuse writes.
+ */
+export class ClusterQuota {
+  readonly #options: ClusterQuotaOptions;
+  readonly #peers = new Map<bigint, Peer>();
+  #hasWarned = false;
+
+  constructor(options: ClusterQuotaOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when each connected voter has been asked at least once, if the store is large. */
+  async update(): Promise<void> {
+    const { memberId, state, space, network } = this.#options;
+    const { quota, members } = state;
+    if (space.fileBytes < ASKING_SHARE * quota.configuredBytes && quota.peerBytes === 0) return;
+    const voters = members.list().filter(({ id, isLearner }) => id !== memberId && !isLearner);
+    const connected = voters.filter(({ id }) => network.activeSince(id) !== undefined);
+    await Promise.all(connected.map(({ id }) => this.#refreshed(id).firstAsked));
+    quota.peerBytes = Math.max(0, ...voters.map(({ id }) => this.#peers.get(id)?.quotaBytes ?? 0));
+    this.#warnOfSmallQuota();
+  }
+
+  #refreshed(id: bigint): Peer {
+    const { time, spawn } = this.#options;
+    const peer = this.#peers.getOrInsertComputed(id, () => {
+      return { quotaBytes: 0, askedAt: time.now(), firstAsked: this.#ask(id) };
+    });
+    if (time.now() - peer.askedAt >= ASK_INTERVAL_MS) {
+      peer.askedAt = time.now();
+      spawn(this.#ask(id));
+    }
+    return peer;
+  }
+
+  async #ask(id: bigint): Promise<void> {
+    const reply = await this.#options.network.version(id);
+    if (reply.kind !== "value") return;
+    const told: { readonly server: string; readonly quotaBytes?: number } = reply.value;
+    this.#peers.get(id)!.quotaBytes = told.quotaBytes ?? 0;
+  }
+
+  #warnOfSmallQuota(): void {
+    const { state, space, logger } = this.#options;
+    const { configuredBytes, bytesMax, ownBytes } = state.quota;
+    const isTooSmall = space.inUseBytes >= ROOMY_SHARE * configuredBytes;
+    if (this.#hasWarned || bytesMax === configuredBytes || !isTooSmall) return;
+    this.#hasWarned = true;
+    logger.warn("--quota-backend-bytes is too small for the store; using a larger quota", {
+      "quota-backend-bytes": configuredBytes,
+      "db-size-in-use-bytes": space.inUseBytes,
+      "quota-size-bytes": bytesMax,
+      "taken-from": bytesMax > ownBytes ? "another member" : "an earlier start",
+    });
+  }
+}

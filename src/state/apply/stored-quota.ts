@@ -1,0 +1,53 @@
+/**
+ * The quota under which a store has grown, so that a start with a smaller one can be told from a
+ * store that has filled up. It differs among members, and is stored as one value of varints:
+ *
+ *   the version, 1; the quota in bytes
+ */
+import { equalBytes, textToBytes } from "../../common/base/index.ts";
+import { ProtoError, Reader, Writer } from "../../wire/proto/index.ts";
+import type { Db } from "../../storage/bolt/index.ts";
+import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
+import { type Quota, ROOMY_SHARE } from "./quota.ts";
+
+const BUCKET = `${OWN_BUCKET_PREFIX}quota`;
+const KEY = textToBytes("bytes");
+const VERSION = 1;
+/** No useful quota is too small for less than this, so a smaller store needs no record. */
+const STORE_BYTES_MIN = 1024 * 1024;
+/**
+ * A file without a record, such as one of etcd, has had a larger quota if its records exceed the
+ * configured one by the factor `excess`. That quota is taken to be `factor` times the records.
+ */
+const UNRECORDED = { excess: 1.25, factor: 2 };
+
+/** The quota that the file has had, in bytes; 0 if it is unknown. Throws PageMiss. */
+export function readQuota(db: Db, store: Store, { configuredBytes }: Quota): number {
+  const value = db.bucketNames().includes(BUCKET) ? db.bucket(BUCKET).get(KEY) : undefined;
+  const recordBytes = store.currentBytes + store.historyBytes;
+  const isBeyond = recordBytes > Math.max(STORE_BYTES_MIN, UNRECORDED.excess * configuredBytes);
+  return quotaIn(value) ?? (isBeyond ? UNRECORDED.factor * recordBytes : 0);
+}
+
+/** Lets a lowered quota take effect if the store fits, and records the quota. Throws PageMiss. */
+export function storeQuota(db: Db, quota: Quota): void {
+  if (db.inUseBytes < ROOMY_SHARE * quota.configuredBytes) quota.earlierBytes = 0;
+  if (db.inUseBytes < STORE_BYTES_MIN) return;
+  const value = new Writer();
+  value.varint(VERSION);
+  value.varint(Math.min(quota.ownBytes, Number.MAX_SAFE_INTEGER));
+  const bucket = db.bucket(BUCKET);
+  const stored = bucket.get(KEY);
+  if (stored === undefined || !equalBytes(stored, value.view())) bucket.put(KEY, value.view());
+}
+
+/** A value that is cut off, or of another version, counts as none. */
+function quotaIn(value: Uint8Array | undefined): number | undefined {
+  if (value?.[0] !== VERSION) return undefined;
+  try {
+    return new Reader(value, 1).uint();
+  } catch (error) {
+    if (error instanceof ProtoError) return undefined;
+    throw error;
+  }
+}
