@@ -17,7 +17,15 @@ import { OptionError } from "./option-error.ts";
 export const NAME_ENCODING = "name its encoding, as in --encoding=gbk, latin1 or utf-16le";
 
 /** Node.js misreads some characters of these, such as those of CP949 and of Hong Kong's Big5. */
-const MULTI_BYTE = ["big5", "euc-jp", "euc-kr", "gb18030", "gbk", "iso-2022-jp", "shift_jis"];
+const MULTI_BYTE: ReadonlySet<string> = new Set([
+  "big5",
+  "euc-jp",
+  "euc-kr",
+  "gb18030",
+  "gbk",
+  "iso-2022-jp",
+  "shift_jis",
+]);
 /** Code pages decode the bytes that they do not assign as C1 controls, such as `81` in latin1. */
 const UNASSIGNED = /[\x80-\x9f]/;
 
@@ -80,7 +88,7 @@ function decodeAs(encoding: string, bytes: Uint8Array): string {
     return decodeText(bytes, {
       encoding,
       invalid: hasAllOfUnicode ? undefined : UNASSIGNED,
-      decode: MULTI_BYTE.includes(name) ? decode : undefined,
+      decode: MULTI_BYTE.has(name) ? decode : undefined,
     });
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
