@@ -117,7 +117,11 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       imports: "base timers proto grpc sockets tls core",
       types: "files observe",
     },
-    config: { kind: "edge", imports: "base observe command-line sockets tls", types: "tracing" },
+    config: {
+      kind: "edge",
+      imports: "base files observe command-line sockets tls",
+      types: "tracing",
+    },
     process: {
       kind: "edge",
       imports: "base timers observe command-line sockets wal disk config",

@@ -1,9 +1,8 @@
-import { readFileSync } from "node:fs";
 import { folderPrefix } from "../../client/core/index.ts";
 import type { Selection } from "../../client/recipes/index.ts";
 import { selectionProblem } from "../../client/rollouts/index.ts";
 import { errnoText } from "../../common/base/index.ts";
-import { isSameFile, ownerOf } from "../../common/files/index.ts";
+import { isSameFile, ownerOf, readFileNow } from "../../common/files/index.ts";
 import { COPY_KEY, copyFolder, fromFile, fromSourceKey, type Maker } from "./contents.ts";
 import { FileTarget } from "./disk/file.ts";
 import { FolderTarget } from "./disk/folder.ts";
@@ -186,7 +185,7 @@ export function prefixesOf({ key, prefix = [] }: TemplateOptions): Omit<Mounted,
 
 function read(source: string): Uint8Array {
   try {
-    return readFileSync(source);
+    return readFileNow(source);
   } catch (error) {
     throw new Error(`${source}: ${errnoText(error as Error)}`, { cause: error });
   }

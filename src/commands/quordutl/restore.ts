@@ -1,4 +1,4 @@
-import { open, readFile, stat } from "node:fs/promises";
+import { open, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { endsWithDigest, errnoText, quoteText, SHA256_BYTES } from "../../common/base/index.ts";
 import {
@@ -9,7 +9,12 @@ import {
   offering,
   stringFlag,
 } from "../../common/command-line/index.ts";
-import { BlockWriter, fileSink, makeDirectories } from "../../common/files/index.ts";
+import {
+  BlockWriter,
+  fileSink,
+  makeDirectories,
+  readFileInPool,
+} from "../../common/files/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import { nodeFileIo, withPages } from "../../storage/disk/index.ts";
 import { storedRevisionOf } from "../../storage/mvcc/index.ts";
@@ -86,7 +91,7 @@ async function withMembersFile(given: BootstrapOptions, path: string): Promise<B
   if (given.initialCluster !== DEFAULT_CLUSTER) {
     throw new Exit(EXIT.badArgs, "give either --members-file or --initial-cluster");
   }
-  const bytes = await readFile(path).catch((error: NodeJS.ErrnoException) =>
+  const bytes = await readFileInPool(path).catch((error: NodeJS.ErrnoException) =>
     refuse(`the members file ${path} cannot be read: ${errnoText(error)}`),
   );
   const list = decodeList(bytes);

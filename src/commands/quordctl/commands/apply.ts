@@ -88,10 +88,7 @@ quordctl apply access.yaml`,
 /** Refuses a wrong file before any connection is made. Throws `Exit`, or the error of the file. */
 async function readFile(ctl: Ctl, path: string): Promise<Declaration> {
   const name = path === "-" ? "standard input" : readableText(path);
-  const bytes = await readInput(ctl.io, path, FILE_BYTES_MAX).catch((error: Error) => {
-    // The error of a directory does not name it.
-    throw Object.assign(error, { path });
-  });
+  const bytes = await readInput(ctl.io, path, FILE_BYTES_MAX);
   if (bytes === undefined) throw new Exit(EXIT.invalidInput, overLimit(name, FILE_BYTES_MAX));
   const where = `${name},`;
   const onDoubt = (warning: string): void => warn(ctl, [`${where} ${warning}`]);

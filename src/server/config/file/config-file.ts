@@ -2,9 +2,9 @@
  * etcd's configuration file, in YAML or JSON. With a file, all other flags and the environment are
  * ignored.
  */
-import { readFileSync } from "node:fs";
 import { DecodeError, systemErrorText, urlProblem } from "../../../common/base/index.ts";
 import { GoTextError } from "../../../common/command-line/index.ts";
+import { readFileNow } from "../../../common/files/index.ts";
 import { type Field, findField, type Group, TOP } from "./config-file-fields.ts";
 import { gatesProblem } from "../features.ts";
 import type { FlagName } from "../flag-table.ts";
@@ -56,9 +56,9 @@ function valuesOfIgnored(part: unknown): ReadonlyMap<string, string> {
 
 function readBytes(path: string): Uint8Array {
   try {
-    return readFileSync(path);
+    return readFileNow(path);
   } catch (error) {
-    throw new FlagError(systemErrorText(Object.assign(error as Error, { path })));
+    throw new FlagError(systemErrorText(error as Error));
   }
 }
 
