@@ -128,6 +128,18 @@ test("an import and an export refuse what a Java program would read differently"
   assert.ok((await importFile(ask(`${query}&force=true`, clash))).revision);
 });
 
+test("an import is refused for a key that has a lease, also one from after the preview", async () => {
+  await using lease = await sdk.lease({ ttl: 600 });
+  const { revision: seen } = await sdk.put("brief/level", "debug");
+  await sdk.put("brief/level", "debug", { lease });
+  const query = "prefix=brief/&format=yaml";
+  await assert.rejects(importFile(ask(`${query}&seen=${seen}`, "level: info")), { status: 409 });
+  const preview = await previewImport(ask(query, "level: debug"));
+  assert.match(preview.refusal!, /a lease would later delete .* "brief\/level"/);
+  await assert.rejects(importFile(ask(`${query}&seen=${preview.seen}`, "level: debug")), /a lease/);
+  assert.equal((await sdk.get("brief/level"))?.text, "debug");
+});
+
 test("an export leaves out keys with a lease, and a rename of their folder is refused", async () => {
   await using lease = await sdk.lease({ ttl: 600 });
   await sdk.put("held/lock", "1", { lease });

@@ -35,8 +35,8 @@ The file is JSON, YAML, .env, .properties, TOML or INI, or a dump from
 --prefix '' stores them where they were.
 
 All changes are one transaction, so programs see all of them or none. Only keys
-that differ are written, and they keep their leases. A file that is too large
-for one transaction needs --in-parts.
+that differ are written, and a key that has a lease is refused. A file that is
+too large for one transaction needs --in-parts.
 
 If the keys would mean something else than the file, as when ordered rules
 change places, the command stores nothing, and names the places.`,

@@ -142,7 +142,7 @@ function FileField({ onChange }: { onChange: (file: File) => void }): VNode {
     field.files = shown.files;
   };
   return (
-    <Field label="File" hint="Maps nest with slashes. Keys keep their leases.">
+    <Field label="File" hint="Maps nest with slashes.">
       <input type="file" autofocus onChange={choose} />
     </Field>
   );
