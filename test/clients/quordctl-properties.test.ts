@@ -123,10 +123,13 @@ test("no file of properties is made in which Quarkus would not find its names", 
   assert.equal(await said("export e/ --format=properties"), "");
   assert.equal((await fileOf("e/")).status, 200);
   await said("import - --prefix=e/", "quarkus: {port: 1}");
-  await importOf("l/", "a.B/pay/Retry/delay=1");
+  const withSlashes = "a.B/pay/Retry/delay=1\nstock/mp-rest/url=a\n";
+  await importOf("l/", withSlashes);
+  assert.equal(await (await fileOf("l/")).text(), withSlashes);
+  await importOf("l/", "Retry/delay=1");
   for (const [prefix, key] of [
     ["e/", "log/org.shop"],
-    ["l/", "a.B/pay/Retry/delay"],
+    ["l/", "Retry/delay"],
   ] as const) {
     const error = await refused(`export ${prefix} --format=properties`);
     assert.ok(error.includes(`does not find "${key}"`), error);

@@ -3,9 +3,25 @@
 /** Further indexes of a name are not looked at, so that the work stays linear. */
 const INDEXES_MAX = 8;
 
-/** `cors/[/api]/max-age` becomes `cors[/api].max-age`. */
+/** A setting for fault tolerance after the whole name of a class: `a.Till/pay/Retry/delay`. */
+const OF_A_CLASS =
+  /^[^/]*\.[A-Z][\w$]*\/(?:[a-z]\w*\/)?(?:Asynchronous|Bulkhead|CircuitBreaker|Fallback|Retry|Timeout)\/[a-z]\w*$/;
+
+/** `cors/[/api]/max-age` becomes `cors[/api].max-age`, and `stock/mp-rest/url` stays as it is. */
 export function propertyName(key: string): string {
-  return segmentsOf(key).reduce(childName, "");
+  const { nested, literal } = splitMicroProfile(key);
+  return segmentsOf(nested).reduce(childName, "") + literal;
+}
+
+/**
+ * Splits off the end of a key whose slashes surely belong to a name of MicroProfile, such as
+ * `/mp-rest/url`. For other keys, `literal` is empty.
+ */
+export function splitMicroProfile(key: string): { nested: string; literal: string } {
+  const at = key.indexOf(OF_A_CLASS.test(key) ? "/" : "/mp-rest/");
+  return at > 0
+    ? { nested: key.slice(0, at), literal: key.slice(at) }
+    : { nested: key, literal: "" };
 }
 
 /** The name of a member of `parent`, which is empty at the top. */

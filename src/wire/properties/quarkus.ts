@@ -3,7 +3,7 @@ import { bytesToAnyText, quoteText } from "../../common/base/index.ts";
 import type { Entry } from "../key-files/index.ts";
 import { KEEP_WHOLE, someOf } from "./advice.ts";
 import { type Property, PropertyError } from "./from-keys.ts";
-import { overlay, propertyName, segmentsOf } from "./names.ts";
+import { overlay, propertyName, segmentsOf, splitMicroProfile } from "./names.ts";
 
 /** `%prod.` or `%prod,staging.` before a name. */
 const PROFILES = /^%([^.]+)\./;
@@ -27,10 +27,11 @@ export function isMicroProfileName(name: string): boolean {
 /** In Quarkus's YAML, a nested name with dots is one segment, and `~` stands for its parent. */
 export function asQuarkusNests(key: string): string {
   if (key.endsWith("/")) return key;
-  return segmentsOf(key)
+  const { nested, literal } = splitMicroProfile(key);
+  const segments = segmentsOf(nested)
     .filter((segment) => segment !== "~")
-    .map((one, at) => (at > 0 && one.includes(".") && !one.includes('"') ? `"${one}"` : one))
-    .join("/");
+    .map((one, at) => (at > 0 && one.includes(".") && !one.includes('"') ? `"${one}"` : one));
+  return segments.join("/") + literal;
 }
 
 /**
@@ -44,7 +45,8 @@ export function* checkNamesForQuarkus(entries: readonly Entry[]): Generator<numb
     yield name.length;
     const key = bytesToAnyText(name);
     isForQuarkus ||= isOfQuarkus(key);
-    if (isMicroProfileName(key) || propertyName(asQuarkusNests(key)) !== propertyName(key))
+    const losesSlashes = isMicroProfileName(key) && splitMicroProfile(key).literal === "";
+    if (losesSlashes || propertyName(asQuarkusNests(key)) !== propertyName(key))
       renamed.push(quoteText(key));
   }
   if (!isForQuarkus || renamed.length === 0) return;

@@ -54,7 +54,7 @@ export function changeTeller(source: Source, { difference }: Findings): Tell {
 
 /**
  * Tells of a slash in a name. A name of MicroProfile reaches Quarkus through `run --for quarkus`,
- * and the ways that would respell it refuse it.
+ * and the other ways keep its slashes or refuse it.
  */
 export function checkSlashes({ name, at }: { name: string; at: number }, say: Tell): void {
   if (propertyName(name) !== name && !isMicroProfileName(name)) say(at, SLASH_IN_NAME);

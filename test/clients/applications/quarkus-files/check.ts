@@ -55,8 +55,10 @@ const SAMPLES: readonly Sample[] = [
   { files: ['shop.rates."EUR"=1'], differing: "shop.rates" },
   { files: ['%prod,staging.a=1\nhosts[0]=b\nlog."org.Cart".level=c'], way: "export" },
   { files: ["quarkus: {http: {port: 80}, hosts: [a, b]}"], way: "export" },
-  { files: ["stock/mp-rest/url=a"], way: "export", differing: "stock/mp-rest/url" },
-  { files: ["a.B/pay/Retry/delay=1"], way: "export", differing: "a.B/pay/Retry/delay" },
+  { files: ["stock/mp-rest/url=a"], way: "export" },
+  { files: ["a.B/pay/Retry/delay=1"], way: "export" },
+  { files: ["stock/mp-rest/providers/a.B/priority=1"], way: "export" },
+  { files: ["Retry/delay=1"], way: "export", differing: "Retry/delay" },
   { files: ['quarkus: {a: {"b.c": 1}}'], way: "export", differing: 'quarkus.a."b.c"' },
   { files: ["quarkus: {a: {~: 1, b: 2}}"], way: "export", differing: "quarkus.a quarkus.a.b" },
 ];
