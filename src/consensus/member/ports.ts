@@ -197,6 +197,8 @@ export interface PeerVersion {
   readonly storage: string;
   /** Set by quord, which lets an entry raise the limit of learners. */
   readonly raisesLearnersMax?: boolean;
+  /** Set by quord: its quota, or `Number.MAX_SAFE_INTEGER` if it has none. */
+  readonly quotaBytes?: number;
 }
 
 /** What each other member has last said about its program. */

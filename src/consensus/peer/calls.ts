@@ -256,6 +256,7 @@ export function version(route: PeerRoute): Promise<PeerReply<PeerVersion>> {
       cluster: text(found["etcdcluster"]),
       storage: text(found["storage"]),
       ...(found["raisesLearnersMax"] === true && { raisesLearnersMax: true }),
+      ...(typeof found["quotaBytes"] === "number" && { quotaBytes: found["quotaBytes"] }),
     });
   });
 }

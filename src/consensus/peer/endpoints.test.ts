@@ -273,7 +273,8 @@ test("an answer above its limit counts as no answer", async (t) => {
 
 test("requests go to a peer's latest URLs, and a member is no peer of itself", async (t) => {
   const [{ transport }, old, moved] = [await fixture(t), await fixture(t), await fixture(t)];
-  moved.inbox.versions = { ...old.inbox.versions, server: "3.8.0", raisesLearnersMax: true };
+  const features = { raisesLearnersMax: true, quotaBytes: 2 ** 33 };
+  moved.inbox.versions = { ...old.inbox.versions, server: "3.8.0", ...features };
   for (const { url, inbox } of [old, moved]) {
     transport.setPeer(0xbn, [url]);
     assert.deepEqual(await transport.version(0xbn), { kind: "value", value: inbox.versions });

@@ -75,6 +75,7 @@ export class Inbox implements PeerInbox {
       cluster: version === "" ? "not_decided" : version,
       storage: storageVersion,
       raisesLearnersMax: true,
+      quotaBytes: Math.min(state.quota.ownBytes, Number.MAX_SAFE_INTEGER),
     };
   }
 

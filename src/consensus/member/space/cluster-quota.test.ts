@@ -47,6 +47,34 @@ single("a file without a stored quota is not compacted to a far smaller one", as
   assert.equal(leader.member.state.store.compactedRevision, -1);
 });
 
+for (const role of ["leader", "follower"] as const) {
+  three(`a ${role} with a smaller quota goes by that of the others`, async (cluster) => {
+    const { follower: small } = cluster;
+    await restart(small, [SMALL_FLAG]);
+    await cluster.sleep(1000);
+    if (role === "leader")
+      await cluster.leader.call(RPC.Maintenance.MoveLeader, { targetID: small.id });
+    await write(cluster, 40);
+    await assertHarmless(cluster, small, "another member");
+  });
+}
+
+for (const role of [undefined, "replica"] as const) {
+  testWith({ flags: [SMALL_FLAG] })(
+    `a ${role ?? "voter"} that joins with a smaller quota costs no history`,
+    async (cluster) => {
+      const { leader } = cluster;
+      await restart(leader, [QUOTA_FLAG]);
+      await write(cluster, 40);
+      const joined = await cluster.join(role);
+      await cluster.sleep(1000);
+      if (role === undefined) await leader.call(RPC.Cluster.MemberPromote, { ID: joined.id });
+      await cluster.sleep(100);
+      await assertHarmless(cluster, joined, "another member");
+    },
+  );
+}
+
 three("a quota that all members have lowered takes effect", async (cluster) => {
   const { servers, sleep } = cluster;
   await write(cluster, 40);

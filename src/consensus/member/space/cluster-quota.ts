@@ -63,9 +63,7 @@ export class ClusterQuota {
 
   async #ask(id: bigint): Promise<void> {
     const reply = await this.#options.network.version(id);
-    if (reply.kind !== "value") return;
-    const told: { readonly server: string; readonly quotaBytes?: number } = reply.value;
-    this.#peers.get(id)!.quotaBytes = told.quotaBytes ?? 0;
+    if (reply.kind === "value") this.#peers.get(id)!.quotaBytes = reply.value.quotaBytes ?? 0;
   }
 
   #warnOfSmallQuota(): void {
