@@ -79,7 +79,7 @@ test("a takeover leaves a survivor that lacks writes of a running one, and works
     join(cluster.root, "d"),
   ]);
   assert.equal(code, 1);
-  assert.match(stderr, /Take over on the member with the latest log/);
+  assert.match(stderr, /its log ends with entry \d+.*Take over on the member with the latest log/s);
   await takeOver(cluster, "c");
 });
 

@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { after } from "../../common/timers/index.ts";
 import { escapeHtml, redirection } from "../../wire/http1/index.ts";
-import { REPORT_PATH } from "./calls.ts";
+import { LOG_END_PATH, REPORT_PATH } from "./calls.ts";
 import * as own from "./endpoints.ts";
 import { BATCH_PATH } from "./lease-batch.ts";
 import { reasonOf } from "./local.ts";
@@ -36,6 +36,7 @@ const PATHS: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ["/leases", own.leases],
   ["/leases/internal", own.leases],
   [BATCH_PATH, own.leaseBatch],
+  [LOG_END_PATH, own.logEnd],
   ["/downgrade/enabled", own.downgradeEnabled],
   ["/version", own.version],
 ]);
