@@ -30,7 +30,10 @@ export interface MemberInfo {
   /** Empty if the member has never run. */
   readonly name: string;
   readonly endpoint: string;
-  /** "unknown" if the member may be running, but has not reported its status. */
+  /**
+   * "unknown" if the member may be running, but has not reported its status. Such a member is the
+   * "leader" if the other voters say so.
+   */
   readonly role: "leader" | "follower" | "learner" | "replica" | "leaderless" | "down" | "unknown";
   /** Set for a replica, also for one that is down. The lag is what the leader reports. */
   readonly replica?:

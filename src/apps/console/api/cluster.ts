@@ -76,11 +76,13 @@ function memberInfo(member: ExaminedMember, all: readonly ExaminedMember[]): Mem
   const { id, name, endpoint, status, metrics, error, replica } = member;
   const isLeaderless = status?.leader === 0n || error?.kind === "leaderless";
   const isDown = ["down", "disconnected", "unstarted"].includes(presenceOf(member, all));
+  const isSilentLeader = status === undefined && namedLeader(all) === id;
+  const role = isSilentLeader ? "leader" : replica ? "replica" : roleOf(member);
   return {
     id: id.toString(16),
     name,
     endpoint,
-    role: isDown ? "down" : isLeaderless ? "leaderless" : replica ? "replica" : roleOf(member),
+    role: isDown ? "down" : isLeaderless ? "leaderless" : role,
     replica,
     status: status && {
       version: programOf(member),
@@ -93,6 +95,17 @@ function memberInfo(member: ExaminedMember, all: readonly ExaminedMember[]): Mem
     },
     metrics,
   };
+}
+
+/**
+ * The leader that the voters of the latest term name. Learners do not count, because they go on
+ * naming a leader that is gone.
+ */
+function namedLeader(members: readonly ExaminedMember[]): bigint | undefined {
+  const statuses = members.flatMap(({ status, isLearner }) => (isLearner ? [] : (status ?? [])));
+  const term = Math.max(...statuses.map(({ raftTerm }) => Number(raftTerm)));
+  return statuses.find(({ raftTerm, leader }) => Number(raftTerm) === term && leader !== 0n)
+    ?.leader;
 }
 
 export async function getActivity({ principal, query }: ApiRequest): Promise<ActivityInfo> {

@@ -5,7 +5,8 @@ import type { Locator, Page } from "playwright-core";
 import type { ClusterInfo, SpaceStep } from "../../../../src/apps/console/api/cluster-types.ts";
 import { type Client, connect, op } from "../../../../src/client/sdk/index.ts";
 import { ctlProgram } from "../../../lib/binaries.ts";
-import { type Member, run, startMember } from "../../../lib/processes.ts";
+import { Cluster } from "../../../lib/cluster/cluster.ts";
+import { freePort, type Member, run, startMember } from "../../../lib/processes.ts";
 import { eventually } from "../../../lib/until.ts";
 import { inWaves } from "../../../lib/waves.ts";
 import { HOSTILE } from "../data.ts";
@@ -115,6 +116,28 @@ async function leaderKilled({ page, goto, fixture, kind, screenshot }: ScenarioC
     await restart();
   }
   await row(page, "Members", state).waitFor({ state: "detached" });
+}
+
+async function leaderOutOfReach({ newTab, kind }: ScenarioContext) {
+  // The first member advertises a port on which nothing listens, as behind a firewall.
+  const closed = `--advertise-client-urls=http://127.0.0.1:${await freePort()}`;
+  const cluster = await Cluster.start({
+    programs: [kind, kind, kind],
+    node: (at) => ({ flags: ["--election-timeout=5000", ...(at === 0 ? [closed] : [])] }),
+  });
+  const [leader, ...followers] = cluster.nodes;
+  const at = await ConsoleProcess.start([`--endpoints=${followers.map((one) => one.endpoint)}`]);
+  try {
+    await cluster.lead(leader!);
+    const { page, goto, screenshot } = await newTab(at);
+    await goto("/cluster");
+    await row(page, "Members", leader!.name).filter({ hasText: "Leader" }).waitFor();
+    assert.doesNotMatch(await row(page, "Members", leader!.name).innerText(), /quord|etcd/);
+    assert.match(await page.locator(".figures").innerText(), /^Leader\s+m1\s+term \d/);
+    await screenshot("leader-out-of-reach");
+  } finally {
+    await Promise.all([at.stop(), cluster.stop()]);
+  }
 }
 
 async function snapshot({ page, goto, expectAccessible, screenshot }: ScenarioContext) {
@@ -237,4 +260,5 @@ export const scenarios: Scenarios = {
   "space is counted in bounded steps, and a broken snapshot is no file": (scenario) =>
     withOwnMember(scenario, [], largeStore),
   "root sees all holders, and another user no other": holders,
+  "the followers name a leader whose client port does not answer": leaderOutOfReach,
 };

@@ -30,7 +30,7 @@ export function largestOf(members: readonly MemberInfo[]): MemberStatus | undefi
 
 export function Figures({ info: { members, alarms, findings } }: { info: ClusterInfo }) {
   const leader = members.find(({ role }) => role === "leader");
-  const { status, metrics } = leader ?? members.find((member) => member.status) ?? {};
+  const { status, metrics } = [leader, ...members].find((member) => member?.status) ?? {};
   const largest = largestOf(members);
   const share = largest?.quotaBytes && largest.sizeBytes / largest.quotaBytes;
   const level = findings.find(({ check }) => check === "quota")?.level;
