@@ -4,10 +4,10 @@
  */
 import { useEffect, useRef } from "preact/hooks";
 import { bytesToKey } from "../../../common/base/index.ts";
-import { getJson, lost, Problem, problemOf, request } from "./api.ts";
+import { getJson, type Load, lost, Problem, problemOf, request, useTimer } from "./api.ts";
 import { keyOf, type PairJson, startsWith } from "./bytes.ts";
 import { readEvents } from "./event-stream.ts";
-import { Store, visibility } from "./store.ts";
+import { Store, useStore, visibility } from "./store.ts";
 
 export interface Change {
   readonly type: "put" | "delete";
@@ -21,13 +21,24 @@ export interface Change {
 export interface Batch {
   /** Oldest first. */
   readonly changes: readonly Change[];
-  /** Changes may be missing before these: the stream has just begun, or they came too fast. */
+  /**
+   * Changes may be missing before these: the stream has just begun or was refused, or they came too
+   * fast. The listener has to read its keys again.
+   */
   readonly hasGap: boolean;
+  /** The revision up to which earlier batches have reached; undefined before the first stream. */
+  readonly since: number | undefined;
 }
 
 interface Listener {
   readonly prefix: Uint8Array;
   readonly onBatch: (batch: Batch) => void;
+  since: number | undefined;
+}
+
+interface Pending {
+  readonly changes: Change[];
+  hasGap: boolean;
 }
 
 /** Changes are delivered to listeners in batches, at most once in this time. */
@@ -35,6 +46,8 @@ const BATCH_MS = 250;
 /** When a batch reaches this length, its older half is dropped. */
 const BATCH_CHANGES_MAX = 10_000;
 const RETRY_MS = 1000;
+/** No event reports that a user has got a permission, so a refused read is repeated. */
+const REFUSED_RETRY_MS = 3000;
 
 /**
  * The state of the tab's stream of changes. `refused` means that the user may not watch its keys.
@@ -43,7 +56,9 @@ export const liveState = new Store<"off" | "live" | "refused">("off");
 
 const listeners = new Set<Listener>();
 let stream: { readonly prefix: string; readonly abort: AbortController } | undefined;
-let pending: { changes: Change[]; hasGap: boolean } | undefined;
+/** The revision that the open stream has reached. */
+let reached: number | undefined;
+let pending: Pending | undefined;
 
 /** Reports the changes of keys that begin with `prefix`. An undefined prefix reports nothing. */
 export function useLive(prefix: Uint8Array | undefined, onBatch: (batch: Batch) => void): void {
@@ -51,7 +66,8 @@ export function useLive(prefix: Uint8Array | undefined, onBatch: (batch: Batch) 
   latest.current = onBatch;
   useEffect(() => {
     if (prefix === undefined) return undefined;
-    const listener = { prefix, onBatch: (batch: Batch) => latest.current(batch) };
+    const since = liveState.value === "live" ? reached : undefined;
+    const listener = { prefix, since, onBatch: (batch: Batch) => latest.current(batch) };
     listeners.add(listener);
     setTimeout(adjust);
     return () => {
@@ -59,6 +75,15 @@ export function useLive(prefix: Uint8Array | undefined, onBatch: (batch: Batch) 
       setTimeout(adjust);
     };
   }, [prefix && bytesToKey(prefix)]);
+}
+
+/**
+ * Repeats a refused load while the stream is open. etcd does not end a stream whose permission was
+ * removed, so no new stream tells that the permission is back.
+ */
+export function useRetryWhileDenied({ problem, reload }: Load<unknown>): void {
+  const isLive = useStore(liveState) === "live";
+  useTimer(reload, isLive && problem?.status === 403 ? REFUSED_RETRY_MS : undefined);
 }
 
 visibility.listen(adjust);
@@ -82,11 +107,22 @@ async function keepFollowing(prefix: Uint8Array, signal: AbortSignal): Promise<v
   while (!signal.aborted) {
     const problem = await follow(prefix, signal).then(() => undefined, problemOf);
     if (signal.aborted) return;
-    if (problem?.status === 403) return liveState.set("refused");
+    const isRefused = problem?.status === 403;
+    if (isRefused) reportRefusal(prefix);
     if (problem?.status === 503) lost.set("cluster");
-    liveState.set("off");
-    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    liveState.set(isRefused ? "refused" : "off");
+    await new Promise((resolve) => setTimeout(resolve, isRefused ? REFUSED_RETRY_MS : RETRY_MS));
   }
+}
+
+/**
+ * At the first refusal all listeners read again, and so drop the keys that the user may no longer
+ * see. Those of a longer prefix do so at each refusal, because the user may be allowed to read it.
+ */
+function reportRefusal(refused: Uint8Array): void {
+  const isFirst = liveState.value !== "refused";
+  for (const { prefix, since, onBatch } of listeners)
+    if (isFirst || prefix.length > refused.length) onBatch({ changes: [], hasGap: true, since });
 }
 
 type ChangeJson = PairJson & { readonly type: Change["type"] };
@@ -108,6 +144,7 @@ async function follow(prefix: Uint8Array, signal: AbortSignal): Promise<void> {
     }
     if (name === "ready") {
       liveState.set("live");
+      reached = since;
       batch().hasGap = true;
     }
     if (name === "change") note(JSON.parse(data) as { revision: number; changes: ChangeJson[] });
@@ -116,6 +153,7 @@ async function follow(prefix: Uint8Array, signal: AbortSignal): Promise<void> {
 
 function note({ revision, changes }: { revision: number; changes: ChangeJson[] }): void {
   const next = batch();
+  reached = revision;
   for (const change of changes) {
     const { type, version = 0, lease } = change;
     if (
@@ -127,7 +165,7 @@ function note({ revision, changes }: { revision: number; changes: ChangeJson[] }
   }
 }
 
-function batch(): { changes: Change[]; hasGap: boolean } {
+function batch(): Pending {
   if (pending === undefined) setTimeout(deliver, BATCH_MS);
   return (pending ??= { changes: [], hasGap: false });
 }
@@ -135,8 +173,10 @@ function batch(): { changes: Change[]; hasGap: boolean } {
 function deliver(): void {
   const { changes: all, hasGap } = pending!;
   pending = undefined;
-  for (const { prefix, onBatch } of listeners) {
+  for (const listener of listeners) {
+    const { prefix, since, onBatch } = listener;
+    listener.since = reached;
     const changes = all.filter(({ key }) => startsWith(key, prefix));
-    if (hasGap || changes.length > 0) onBatch({ changes, hasGap });
+    if (hasGap || changes.length > 0) onBatch({ changes, hasGap, since });
   }
 }

@@ -4,6 +4,7 @@ import { encodeNote, noteKeyOf } from "../../../../src/client/rollouts/index.ts"
 import { op } from "../../../../src/client/sdk/index.ts";
 import { eventually } from "../../../lib/until.ts";
 import { TestFleet } from "../fleet.ts";
+import { isSeen } from "../page-parts.ts";
 import type { ScenarioContext, Scenarios } from "../scenario.ts";
 
 const KEY = "staged/app.yaml";
@@ -39,14 +40,8 @@ async function save(page: Page, text: string): Promise<void> {
   await page.getByRole("dialog").waitFor({ state: "detached" });
 }
 
-/** Fails unless a person sees the whole element without scrolling, and nothing covers it. */
 async function expectSeen(element: Locator): Promise<void> {
-  const isSeen = await element.evaluate((one) => {
-    const { left, top, width, height } = one.getBoundingClientRect();
-    const at = (y: number) => one.ownerDocument.elementFromPoint(left + width / 2, y);
-    return [top + 1, top + height - 1].every((y) => one.contains(at(y)));
-  });
-  assert.ok(isSeen, `${element} is hidden`);
+  assert.ok(await isSeen(element), `${element} is hidden`);
 }
 
 async function checkLayout(scenario: ScenarioContext, name: string, linesMin: number) {

@@ -5,31 +5,11 @@
 import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { eventually } from "../../../lib/until.ts";
-import { Caller } from "../caller.ts";
 import { passwordOf } from "../data.ts";
-import type { ScenarioContext, Scenarios } from "../scenario.ts";
-import type { Fixture } from "../fixture.ts";
+import type { Scenarios } from "../scenario.ts";
+import { ownTls, signedIn, teamOf } from "../team-console.ts";
 
 const user = (name: string, password = passwordOf(name)) => ({ name, password });
-
-function ownTls({ pki }: Fixture): string[] {
-  return [`--listen-cert=${pki.path("server.crt")}`, `--listen-key=${pki.path("server.key")}`];
-}
-
-async function teamOf(fixture: Fixture) {
-  const process = await fixture.consoleOf(undefined, ...ownTls(fixture));
-  return { process, stranger: new Caller(process.origin, fixture.pki.read("ca.crt")) };
-}
-
-async function signedIn({ fixture, newTab }: ScenarioContext, name: string, path: string) {
-  const { process } = await teamOf(fixture);
-  const tab = await newTab(process, { isSignedIn: false });
-  await tab.goto(path);
-  await tab.page.getByLabel("User").fill(name);
-  await tab.page.getByLabel("Password").fill(passwordOf(name));
-  await tab.page.keyboard.press("Enter");
-  return { ...tab, process };
-}
 
 export const scenarios: Scenarios = {
   "a person signs in, writes as that user, and signs out": async (scenario) => {
@@ -128,29 +108,5 @@ export const scenarios: Scenarios = {
     }
     await allAnswer.waitFor();
     await process.stop();
-  },
-
-  "an open folder shows no further changes after its role was revoked": async (scenario) => {
-    const { client, kind } = scenario;
-    // etcd checks the permission only when a watch opens.
-    if (kind === "etcd") return;
-    await client.users.add("mover", passwordOf("mover"));
-    await client.users.grantRole("mover", "shop-reader");
-    try {
-      const { page, screenshot, process } = await signedIn(scenario, "mover", "/keys?prefix=shop/");
-      const feed = page.getByRole("region", { name: "Latest changes" });
-      await feed.getByText("live", { exact: true }).waitFor();
-      await client.put("shop/moved/before", "1");
-      await feed.getByText("shop/moved/before").waitFor();
-      await client.users.revokeRole("mover", "shop-reader");
-      await client.put("shop/moved/after", "1");
-      await feed.getByText("not allowed").waitFor();
-      await screenshot("team-revoked");
-      assert.equal(await page.getByText("moved/after").count(), 0);
-      await process.stop();
-    } finally {
-      await client.users.delete("mover");
-      await client.delete({ prefix: "shop/moved/" });
-    }
   },
 };

@@ -6,12 +6,10 @@ import type { Client } from "../../../../src/client/sdk/index.ts";
 import { Space } from "../../../../src/client/sdk/space.ts";
 import { until } from "../../../lib/until.ts";
 import { HOSTILE, INVALID_UTF8 } from "../data.ts";
+import { button, editor } from "../page-parts.ts";
 import type { Scenarios } from "../scenario.ts";
 
-const button = (page: Page, name: string | RegExp) =>
-  page.getByRole("button", { name, exact: true });
 const pane = (page: Page) => page.getByRole("region", { name: "Key and value" });
-const editor = (page: Page) => page.getByRole("textbox", { name: "Value" });
 const dialog = (page: Page) => page.getByRole("dialog");
 const urlOf = (key: string) => `/keys?prefix=${key.replace(/[^/]*$/, "")}&key=${key}`;
 

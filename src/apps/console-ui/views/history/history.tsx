@@ -11,6 +11,7 @@ import { href } from "../../shell/bytes.ts";
 import { useLive } from "../../shell/live.ts";
 import { navigate, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
+import { latestChanges } from "../keys/past-changes.ts";
 import { Comparison } from "./comparison.tsx";
 import { ScopeName } from "./key-change.tsx";
 import { QueryForm } from "./query-form.tsx";
@@ -106,11 +107,18 @@ function useNews(
 ): boolean {
   const [newest, setNewest] = useState(0);
   useEffect(() => setNewest(0), [url, loads]);
-  useLive(scope.key ?? scope.prefix, ({ changes }) => {
+  const note = (change: { revision: number } | undefined) =>
+    change && setNewest((old) => (old > known ? old : change.revision));
+  useLive(scope.key ?? scope.prefix, ({ changes, hasGap, since }) => {
     const change = changes.findLast(
       ({ key }) => scope.key === undefined || equalBytes(key, scope.key),
     );
-    if (change !== undefined) setNewest((old) => (old > known ? old : change.revision));
+    if (change !== undefined || !hasGap || since === undefined) return note(change);
+    // If this fails, the button still offers to refresh.
+    latestChanges({ ...scope, since, limit: 1 }).then(
+      ([missed]) => note(missed),
+      () => {},
+    );
   });
   return newest > known;
 }

@@ -1,27 +1,25 @@
 /** A live feed of the changes below a prefix. */
 import { useEffect, useRef, useState } from "preact/hooks";
+import { bytesToKey } from "../../../../common/base/index.ts";
 import { Badge, type Tone } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { counted } from "../../parts/bytes.tsx";
 import { Text } from "../../parts/text.tsx";
 import { Time, useNow } from "../../parts/time.tsx";
-import { getJson, lost, useLoad } from "../../shell/api.ts";
-import { keyOf, type PairJson, type Params } from "../../shell/bytes.ts";
-import { type Change, liveState, useLive } from "../../shell/live.ts";
+import { lost, useLoad } from "../../shell/api.ts";
+import { liveState, useLive, useRetryWhileDenied } from "../../shell/live.ts";
 import { href, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 import { useStore } from "../../shell/store.ts";
 import { useThrottled } from "./listing.ts";
+import { latestChanges, type PastChange } from "./past-changes.ts";
 
 const LINES_MAX = 30;
 const RATE_MS = 2000;
-/** The authors of new lines are read at most so often. */
-const AUTHORS_MS = 1000;
+/** The history is asked at most so often for the authors of new lines, or for missed lines. */
+const HISTORY_MS = 1000;
 
-type Line = Omit<Change, "lease"> & {
-  readonly time: number | string | undefined;
-  readonly author?: string | undefined;
-};
+type Line = PastChange;
 
 const NO_LINES: readonly Line[] = [];
 
@@ -31,15 +29,23 @@ const NO_LINES: readonly Line[] = [];
  */
 export function Feed({ prefix }: { prefix: Uint8Array }) {
   const { server } = useSession();
-  // Earlier changes are loaded only from quord: etcd would have to replay its history.
-  const earlier = useLoad(
-    async (signal) => (server === "quord" ? latestLines({ prefix }, signal) : []),
-    [],
-  );
+  const firstGap = useRef<number | undefined>(undefined);
+  // etcd has to replay its history, so it is asked only for what the stream has missed.
+  const earlier = useLoad(async (signal) => {
+    const since = server === "etcd" ? firstGap.current : undefined;
+    if (server === "etcd" && since === undefined) return [];
+    return await latestChanges({ prefix, since, limit: LINES_MAX }, signal);
+  }, []);
+  const reloadEarlier = useThrottled(earlier.reload, HISTORY_MS);
+  useRetryWhileDenied(earlier);
   const [heard, setHeard] = useState(NO_LINES);
   const [paused, setPaused] = useState<readonly Line[] | undefined>(undefined);
   const counts = useRef<{ time: number; count: number }[]>([]);
-  useLive(prefix, ({ changes }) => {
+  useLive(prefix, ({ changes, hasGap, since }) => {
+    if (hasGap) {
+      firstGap.current ??= since;
+      reloadEarlier();
+    }
     const time = Date.now();
     counts.current = [
       ...counts.current.filter((one) => one.time > time - RATE_MS),
@@ -50,11 +56,10 @@ export function Feed({ prefix }: { prefix: Uint8Array }) {
       .map(({ type, key, revision, version }) => ({ type, key, revision, version, time }));
     setHeard((old) => [...lines.toReversed(), ...old].slice(0, LINES_MAX));
   });
-  const oldest = heard.at(-1)?.revision ?? Infinity;
-  const before = earlier.data?.filter(({ revision }) => revision < oldest) ?? [];
   const authors = useAuthors(prefix, server === "quord" ? heard : NO_LINES);
   const named = (line: Line): Line => ({ ...line, author: authors.get(line.revision) });
-  const lines = paused ?? [...heard.map(named), ...before].slice(0, LINES_MAX);
+  const latest = paused ?? joined(heard.map(named), earlier.data ?? []);
+  const lines = earlier.problem?.status === 403 ? NO_LINES : latest;
   return (
     <section class="feed" aria-label="Latest changes">
       <div class="feed-head">
@@ -83,6 +88,14 @@ export function Feed({ prefix }: { prefix: Uint8Array }) {
   );
 }
 
+/** The newest lines of two lists, which both begin with their newest. `heard` may have gaps. */
+function joined(heard: readonly Line[], read: readonly Line[]): Line[] {
+  const idOf = ({ revision, key }: Line): string => `${revision} ${bytesToKey(key)}`;
+  const ids = new Set(heard.map(idOf));
+  const all = [...heard, ...read.filter((line) => !ids.has(idOf(line)))];
+  return all.sort((a, b) => b.revision - a.revision).slice(0, LINES_MAX);
+}
+
 /**
  * The authors of the feed's changes, by revision. Watch events have no authors, so the history is
  * asked for those of new changes. Known authors are kept, since with large values a page of the
@@ -93,28 +106,17 @@ function useAuthors(prefix: Uint8Array, lines: readonly Line[]): Map<number, str
   const unnamed = lines.findLast(({ revision }) => !authors.has(revision));
   const { reload } = useLoad(async (signal) => {
     if (unnamed === undefined) return;
-    const found = await latestLines({ prefix, since: unnamed.revision - 1 }, signal);
+    const found = await latestChanges(
+      { prefix, since: unnamed.revision - 1, limit: LINES_MAX },
+      signal,
+    );
     for (const { revision, author } of found) authors.set(revision, author);
     for (const revision of authors.keys())
       if (revision < lines.at(-1)!.revision) authors.delete(revision);
   }, []);
-  const reloadSoon = useThrottled(reload, AUTHORS_MS);
+  const reloadSoon = useThrottled(reload, HISTORY_MS);
   useEffect(() => void (unnamed && reloadSoon()), [lines[0]?.revision]);
   return authors;
-}
-
-async function latestLines(scope: Params, signal: AbortSignal): Promise<Line[]> {
-  type Json = PairJson & Pick<Line, "type" | "revision" | "time" | "author">;
-  const params = { ...scope, limit: LINES_MAX, values: false };
-  const { changes } = await getJson<{ changes: Json[] }>("/v1/history", params, signal);
-  return changes.map((json) => ({
-    type: json.type,
-    key: keyOf(json),
-    revision: json.revision,
-    version: json.version,
-    time: json.time,
-    author: json.author,
-  }));
 }
 
 function Pulse({

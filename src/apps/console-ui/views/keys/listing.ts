@@ -4,7 +4,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { bytesToKey, compareBytes } from "../../../../common/base/index.ts";
 import { type Load, useLoad, useTimer } from "../../shell/api.ts";
-import { type Batch, type Change, useLive } from "../../shell/live.ts";
+import { type Batch, type Change, useLive, useRetryWhileDenied } from "../../shell/live.ts";
 import type { Entry, Page, Source } from "./sources.ts";
 
 /** A page is read again at most so often, whatever the rate of changes. */
@@ -49,6 +49,7 @@ export function useListing(source: Source): Listing {
     if (isStale) reload();
   };
   useLive(source.isLive ? source.prefix : undefined, onBatch);
+  useRetryWhileDenied(load);
   return {
     source,
     load,

@@ -29,7 +29,8 @@ export function Rollout({ name, isKey, children }: Props): VNode {
   const isListed = data !== undefined && data.rows.length + data.stages.length > 0;
   const mayPoll = !isLoading && (isListed || data?.isForbidden === false);
   useTimer(reload, mayPoll ? POLL_MS[isListed ? "listed" : "none"] : undefined);
-  useLive(isListed ? name : undefined, useThrottled(reload, RELOAD_MS));
+  const reloadSoon = useThrottled(reload, RELOAD_MS);
+  useLive(name, ({ hasGap }) => (isListed || hasGap) && reloadSoon());
   const isShown = (one: FoundStage): boolean => !isKey || one.changesName;
   // An old list would go on calling machines current.
   const hasMachines = data !== undefined && data.rows.length > 0 && problem === undefined;
