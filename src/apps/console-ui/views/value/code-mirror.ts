@@ -11,6 +11,7 @@ import {
   highlightTrailingWhitespace,
   keymap,
   lineNumbers,
+  ViewPlugin,
 } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { visibleText } from "../../parts/text.tsx";
@@ -44,6 +45,7 @@ export function openEditor(host: HTMLElement, options: EditorOptions): EditorVie
     extensions: [
       exactLineEnds,
       escapes,
+      cursorInView,
       highlightTrailingWhitespace(),
       LANGUAGES[options.language](),
       syntaxHighlighting(colors),
@@ -63,6 +65,16 @@ export function openEditor(host: HTMLElement, options: EditorOptions): EditorVie
     ],
   });
 }
+
+/** A notice that appears beside the editor takes some of its height, and so may hide the cursor. */
+const cursorInView = ViewPlugin.define((view) => {
+  const observer = new ResizeObserver(() => {
+    if (!view.hasFocus) return;
+    view.dispatch({ effects: EditorView.scrollIntoView(view.state.selection.main.head) });
+  });
+  observer.observe(view.scrollDOM);
+  return { destroy: () => observer.disconnect() };
+});
 
 const keepInside = (event: Event): void => event.stopPropagation();
 
