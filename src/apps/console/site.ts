@@ -173,7 +173,9 @@ export class ConsoleSite {
     request.principal = authenticator.principalOf(request.token);
     if (request.principal !== undefined) return request.principal;
     const advice = authenticator.isTeam ? "sign in" : "open a new link from the terminal";
-    throw new Problem(401, `there is no session, or it has ended: ${advice}`);
+    const { isTeam } = authenticator;
+    const ending = authenticator.endingOf(request.token);
+    throw new SignInProblem(`there is no session, or it has ended: ${advice}`, { isTeam, ending });
   }
 
   #apiOf(principal: Principal, client: Client): HttpApi {
@@ -193,11 +195,15 @@ export class ConsoleSite {
    * credentials.
    */
   #reword(problem: Problem, principal: Principal | undefined): Problem {
+    if (problem instanceof SignInProblem) return problem;
     const { authenticator } = this.#options;
     const isRefused = problem.status === 401 && principal !== undefined;
     const refusal = isRefused ? authenticator.refusal(principal, problem.message) : problem;
     const { status, message, fields } = refusal;
-    if (status === 401) return new SignInProblem(message, authenticator.isTeam);
+    if (status === 401) {
+      const ending = isRefused ? "refused" : undefined;
+      return new SignInProblem(message, { isTeam: authenticator.isTeam, ending });
+    }
     if (!message.includes(CERTIFICATE_HINT)) return refusal;
     return new Problem(status, message.replace(CERTIFICATE_HINT, ""), fields);
   }
@@ -208,15 +214,15 @@ function laneOf({ isWrite, bodyBytes }: ConsoleRequest, route: Route | undefined
 }
 
 class SignInProblem extends Problem {
-  readonly #isTeam: boolean;
+  readonly #noSession: NoSession;
 
-  constructor(detail: string, isTeam: boolean) {
+  constructor(detail: string, noSession: NoSession) {
     // With "Basic", a browser would open a dialog of its own.
     super(401, detail, { "WWW-Authenticate": 'Bearer realm="quord console"' });
-    this.#isTeam = isTeam;
+    this.#noSession = noSession;
   }
 
   override get json(): NoSession {
-    return { ...super.json, isTeam: this.#isTeam };
+    return { ...super.json, ...this.#noSession };
   }
 }

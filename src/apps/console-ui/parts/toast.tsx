@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { Store, useStore } from "../shell/store.ts";
+import { useStore } from "../shell/store.ts";
+import { UserStore } from "../shell/user-state.ts";
 import { Icon } from "./icons.tsx";
 
 interface Options {
@@ -14,7 +15,7 @@ type Toast = Options & { readonly id: number; readonly message: ComponentChildre
 const TOASTS_MAX = 3;
 const SHOWN_MS = { remark: 4000, weighty: 10_000 };
 const INPUTS = ["pointermove", "pointerdown", "keydown"];
-const toasts = new Store<readonly Toast[]>([]);
+const toasts = new UserStore<readonly Toast[]>(() => []);
 let lastId = 0;
 
 /**

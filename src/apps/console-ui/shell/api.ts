@@ -1,7 +1,9 @@
 /** Requests to the console's process, and hooks that load with them. */
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Ending, NoSession } from "../../console/api/session-types.ts";
 import { href, type Params } from "./bytes.ts";
 import { Store, useStore, visibility } from "./store.ts";
+import { forThisUser } from "./user-state.ts";
 import { inOwnWords } from "./wording.ts";
 
 /** Why a request has failed (RFC 9457). The status is 0 if the console's process gave no answer. */
@@ -40,6 +42,8 @@ export const TOKEN_FIELD = "Quord-Session";
 
 /** The token of the session. */
 export const token = new Store<string | undefined>(undefined);
+/** Why the last token was dropped; undefined if the console did not know it. */
+export const tokenEnding = new Store<Ending | undefined>(undefined);
 /**
  * Whether the console's process or the cluster is unreachable; undefined if both answer. A failed
  * request sets it, and the banner's probe sets or clears it.
@@ -54,12 +58,24 @@ export interface RequestOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Resolves with a response of status 2xx or 304. Rejects with `Problem`, unless it is aborted. */
-export async function request(
+export function dropToken(ending: Ending | undefined): void {
+  tokenEnding.set(ending);
+  token.set(undefined);
+}
+
+/**
+ * Resolves with a response of status 2xx or 304. Rejects with `Problem`, unless it is aborted. It
+ * never settles if the user signs out meanwhile.
+ */
+export function request(
   method: string,
   path: string,
   options: RequestOptions = {},
 ): Promise<Response> {
+  return forThisUser(exchange(method, path, options));
+}
+
+async function exchange(method: string, path: string, options: RequestOptions): Promise<Response> {
   const { params, body, signal = null } = options;
   const isRaw = body === undefined || typeof body === "string" || body instanceof Uint8Array;
   const sentToken = token.value;
@@ -84,7 +100,7 @@ export async function request(
   const members = (await response.json().catch(() => ({}))) as { status?: number; detail?: string };
   const { status = response.status, detail = `status ${status}` } = members;
   if (status === 401 && token.value === sentToken && method + path !== SIGN_IN)
-    token.set(undefined);
+    dropToken((members as Partial<NoSession>).ending);
   if (status === 503) lost.set("cluster");
   throw new Problem(status, inOwnWords(detail), members);
 }
@@ -125,7 +141,7 @@ export async function send<T = unknown>(
   options: RequestOptions = {},
 ): Promise<T> {
   const response = await request(method, path, options);
-  return (response.status === 204 ? undefined : await response.json()) as T;
+  return (response.status === 204 ? undefined : await forThisUser(response.json())) as T;
 }
 
 export function saveFile(content: Blob, fileName: string): void {

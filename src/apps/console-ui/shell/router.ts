@@ -59,14 +59,17 @@ export function useLeaveGuard(hasChanges: boolean, more: readonly string[] = [])
     };
     const here = place(location);
     const guard = (url: URL) => place(url) === here || confirm("Discard your unsaved changes?");
-    const hold = (event: Event) => event.preventDefault();
     guards.add(guard);
-    addEventListener("beforeunload", hold);
-    return () => {
-      guards.delete(guard);
-      removeEventListener("beforeunload", hold);
-    };
+    return () => void guards.delete(guard);
   }, [hasChanges]);
+}
+
+export const hasLeaveGuard = (): boolean => guards.size > 0;
+
+/** Shows the first page without asking. The present URL may name keys, or have a search. */
+export function goHome(): void {
+  guards.clear();
+  navigate(href("/keys"), { replace: true });
 }
 
 export function followLinks(): void {

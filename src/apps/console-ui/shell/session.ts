@@ -3,10 +3,21 @@
  * host, and `localStorage` to whatever serves this port later. A new tab gets the token from an
  * open one.
  */
-import type { SessionInfo, SignedIn, SignIn } from "../../console/api/session-types.ts";
-import { getJson, type Problem, problemOf, send, TOKEN_FIELD, token } from "./api.ts";
-import { BASE_PATH } from "./router.ts";
+import type { Ending, SessionInfo, SignedIn, SignIn } from "../../console/api/session-types.ts";
+import {
+  dropToken,
+  getJson,
+  type Problem,
+  problemOf,
+  send,
+  TOKEN_FIELD,
+  token,
+  tokenEnding,
+} from "./api.ts";
+import { hasUnsaved } from "./drafts.ts";
+import { BASE_PATH, goHome } from "./router.ts";
 import { Store, useStore } from "./store.ts";
+import { forgetUser } from "./user-state.ts";
 
 /**
  * The token's name in `sessionStorage`. It includes the base path, because one origin may serve the
@@ -19,19 +30,34 @@ const ITEM = BASE_PATH === "/" ? "quord.session" : `quord.session${BASE_PATH}`;
  */
 const OFFER_WAIT_MS = 250;
 const RETRY_MS = 1000;
+/** Without an answer in this time, a sign-out has failed. */
+const SIGN_OUT_MS = 5000;
+
+/** A session that has ended under an open page. */
+export interface Interruption {
+  readonly ending: Ending | undefined;
+  /** Whether the page keeps unsaved changes for the session's user. */
+  readonly hasDrafts: boolean;
+}
 
 export type Entry =
   | { readonly kind: "unknown" }
   | { readonly kind: "in"; readonly session: SessionInfo }
-  | { readonly kind: "out"; readonly isTeam: boolean }
+  | { readonly kind: "out"; readonly isTeam: boolean; readonly interruption?: Interruption }
   /** No sign-in can help: the console or its proxy is unreachable, or misconfigured. */
   | { readonly kind: "blocked"; readonly problem: Problem };
 
 export const entry = new Store<Entry>({ kind: "unknown" });
 
-/** A channel between the tabs of this origin. A message is a token, or null to ask for one. */
+type TabMessage =
+  | { readonly kind: "ask" }
+  | { readonly kind: "offer"; readonly token: string }
+  | { readonly kind: "sign-out" };
+
+/** A channel between the tabs of this origin. */
 const tabs = new BroadcastChannel(ITEM);
-const postToTabs = tabs.postMessage.bind(tabs);
+const postToTabs: (message: TabMessage) => void = tabs.postMessage.bind(tabs);
+/** The latest session, also after its end. */
 let known: SessionInfo | undefined;
 
 /**
@@ -48,11 +74,14 @@ export function startSession(): void {
   token.listen(() => {
     if (token.value !== undefined) return sessionStorage.setItem(ITEM, token.value);
     sessionStorage.removeItem(ITEM);
-    if (known !== undefined) entry.set({ kind: "out", isTeam: known.isTeam });
+    if (known === undefined) return;
+    const interruption = { ending: tokenEnding.value, hasDrafts: hasUnsaved() };
+    entry.set({ kind: "out", isTeam: known.isTeam, interruption });
   });
-  tabs.addEventListener("message", ({ data }: MessageEvent<string | null>) => {
-    if (data !== null) void adopt(data);
-    else if (token.value !== undefined) postToTabs(token.value);
+  tabs.addEventListener("message", ({ data }: MessageEvent<TabMessage>) => hearTab(data));
+  addEventListener("beforeunload", (event) => {
+    const state = entry.value;
+    if (state.kind === "out" ? state.interruption?.hasDrafts : hasUnsaved()) event.preventDefault();
   });
   // Opening a new sign-in link in the same tab changes only the hash, and loads no new page.
   addEventListener("hashchange", () => void refreshSession());
@@ -81,17 +110,36 @@ export async function signIn(body: SignIn): Promise<void> {
   const { token: granted, ...session } = await send<SignedIn>("POST", "/api/session", { body });
   token.set(granted);
   enter(session);
-  postToTabs(granted);
+  postToTabs({ kind: "offer", token: granted });
 }
 
+/**
+ * Ends the session in all tabs. Rejects with `Problem` unless the console confirms that, and the
+ * user then stays signed in: a tab that is frozen or closed may still have the valid token.
+ */
 export async function signOut(): Promise<void> {
-  await send("DELETE", "/api/session").catch(() => {});
-  token.set(undefined);
+  await send("DELETE", "/api/session", { signal: AbortSignal.timeout(SIGN_OUT_MS) });
+  postToTabs({ kind: "sign-out" });
+  forgetUser();
+  goHome();
+  dropToken("signed-out");
+  entry.set({ kind: "out", isTeam: known!.isTeam });
+}
+
+function hearTab(message: TabMessage): void {
+  if (message.kind === "offer") return void adopt(message.token);
+  if (token.value === undefined) return;
+  if (message.kind === "ask") return postToTabs({ kind: "offer", token: token.value });
+  // This tab may have signed in by itself, and so have another token.
+  send("DELETE", "/api/session").catch(() => {});
+  dropToken("signed-out");
 }
 
 function askOtherTabs({ isTeam }: { isTeam: boolean }): void {
-  postToTabs(null);
-  setTimeout(() => token.value === undefined && entry.set({ kind: "out", isTeam }), OFFER_WAIT_MS);
+  postToTabs({ kind: "ask" });
+  setTimeout(() => {
+    if (token.value === undefined && entry.value.kind !== "out") entry.set({ kind: "out", isTeam });
+  }, OFFER_WAIT_MS);
 }
 
 /**
@@ -107,7 +155,15 @@ async function adopt(offered: string): Promise<void> {
   enter(session);
 }
 
+/** Sessions share the state of the page only if this is equal. */
+export const ownerOf = ({ user, isReadOnly }: SessionInfo): string =>
+  JSON.stringify([user, isReadOnly]);
+
 function enter(session: SessionInfo): void {
+  if (known !== undefined && ownerOf(known) !== ownerOf(session)) {
+    forgetUser();
+    goHome();
+  }
   known = session;
   entry.set({ kind: "in", session });
 }

@@ -1,9 +1,13 @@
+import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { Badge } from "../parts/badge.tsx";
 import { Button } from "../parts/button.tsx";
 import { Icon, Logo } from "../parts/icons.tsx";
 import { Text } from "../parts/text.tsx";
+import { toast } from "../parts/toast.tsx";
+import { useAction } from "./api.ts";
 import type { View } from "./app.tsx";
+import { hasUnsaved } from "./drafts.ts";
 import { href } from "./router.ts";
 import { signOut, useSession } from "./session.ts";
 import { useStore } from "./store.ts";
@@ -77,8 +81,19 @@ function Connection() {
           label={dark ? "Switch to the light theme" : "Switch to the dark theme"}
           onClick={switchTheme}
         />
-        {isTeam && <Button kind="quiet" icon="exit" label="Sign out" onClick={signOut} />}
+        {isTeam && <SignOutButton />}
       </div>
     </div>
   );
+}
+
+const NOT_SIGNED_OUT =
+  "You are still signed in, because the console has not confirmed the sign-out. Try again.";
+
+function SignOutButton(): VNode {
+  const { run, isBusy } = useAction(async () => {
+    if (hasUnsaved() && !confirm("Discard your unsaved changes, and sign out?")) return;
+    await signOut().catch(() => toast(NOT_SIGNED_OUT, { tone: "danger" }));
+  });
+  return <Button kind="quiet" icon="exit" label="Sign out" isBusy={isBusy} onClick={run} />;
 }

@@ -1,4 +1,5 @@
 import type { Problem } from "../../../server/http-api/index.ts";
+import type { Ending } from "./ending.ts";
 import type { Principal } from "./principal.ts";
 
 /** Signs people in, and finds the principal of a request by its session token. */
@@ -11,6 +12,8 @@ export interface Authenticator {
   signIn(form: Readonly<Record<string, unknown>>, peer: string): Promise<string>;
   /** The principal of a session; undefined if the session has ended. */
   principalOf(token: string): Principal | undefined;
+  /** Why a session has ended; undefined if that is not known. */
+  endingOf(token: string): Ending | undefined;
   /** Called before each request. Rejects with `StatusError` if the sign-in is no longer valid. */
   confirm(principal: Principal, request: { readonly isWrite: boolean }): Promise<void>;
   signOut(token: string): void;

@@ -20,6 +20,7 @@ test("a secret ends when it is unused, and at the end of its life although it is
   assert.deepEqual([kept.find(used), kept.find(unused)], [undefined, undefined]);
   kept.end(used);
   assert.deepEqual(ended, ["unused", "used"]);
+  assert.deepEqual([kept.endingOf(used), kept.endingOf(unused)], ["old", "idle"]);
 });
 
 test("at the bound, the secret ends that was unused for longest", () => {
@@ -29,6 +30,13 @@ test("at the bound, the secret ends that was unused for longest", () => {
   kept.find(first);
   kept.add("third");
   assert.deepEqual([ended, kept.values], [["second"], ["first", "third"]]);
+});
+
+test("only the reasons of the latest endings are kept", () => {
+  const { kept } = secrets();
+  const all = ["a", "b", "c", "d", "e"].map((value) => kept.add(value));
+  const endings = all.map((secret) => kept.endingOf(secret));
+  assert.deepEqual(endings, [undefined, "evicted", "evicted", undefined, undefined]);
 });
 
 test("a guesser gets the burst and one attempt for each interval, also with an own password", () => {

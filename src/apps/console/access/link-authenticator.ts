@@ -1,6 +1,7 @@
 import { type Client, Deadline, StatusError, within } from "../../../client/core/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
 import { type Connection, checkingClient, operatorClient } from "./connection.ts";
+import type { Ending } from "./ending.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { PasswordCheck } from "./password-check.ts";
 import { Principal } from "./principal.ts";
@@ -74,6 +75,10 @@ export class LinkAuthenticator implements Authenticator {
 
   principalOf(token: string): Principal | undefined {
     return this.#sessions.find(token);
+  }
+
+  endingOf(token: string): Ending | undefined {
+    return this.#sessions.endingOf(token);
   }
 
   /**

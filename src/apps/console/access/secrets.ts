@@ -1,4 +1,5 @@
 import { hash, randomBytes } from "node:crypto";
+import type { Ending } from "./ending.ts";
 
 export interface SecretLimits<T> {
   /** The most secrets that are kept. One more invalidates the least recently used secret. */
@@ -29,6 +30,8 @@ export class Secrets<T> {
    * The least recently used entry is first.
    */
   readonly #entries = new Map<string, Entry<T>>();
+  /** Why secrets have ended, by digest. Beyond `countMax`, the oldest reason is forgotten. */
+  readonly #endings = new Map<string, Ending>();
 
   constructor(limits: SecretLimits<T>) {
     this.#limits = limits;
@@ -44,7 +47,8 @@ export class Secrets<T> {
   add(value: T): string {
     const secret = randomBytes(24).toString("hex");
     this.#entries.set(digestOf(secret), { value, madeAt: this.#now(), usedAt: this.#now() });
-    if (this.#entries.size > this.#limits.countMax) this.#end(this.#entries.keys().next().value!);
+    if (this.#entries.size > this.#limits.countMax)
+      this.#end(this.#entries.keys().next().value!, "evicted");
     return secret;
   }
 
@@ -53,31 +57,43 @@ export class Secrets<T> {
     const digest = digestOf(secret);
     const entry = this.#entries.get(digest);
     if (entry === undefined) return undefined;
-    if (this.#isOver(entry)) return void this.#end(digest);
+    const expiry = this.#expiryOf(entry);
+    if (expiry !== undefined) return void this.#end(digest, expiry);
     this.#entries.delete(digest);
     this.#entries.set(digest, { ...entry, usedAt: this.#now() });
     return entry.value;
   }
 
-  end(secret: string): void {
-    this.#end(digestOf(secret));
+  /** Why a secret has ended; undefined if it is valid, unknown, or has ended long ago. */
+  endingOf(secret: string): Ending | undefined {
+    return this.#endings.get(digestOf(secret));
   }
 
-  /** Ends all expired secrets, and the secrets of the values for which `isChosen` is true. */
-  sweep(isChosen: (value: T) => boolean = () => false): void {
+  end(secret: string): void {
+    this.#end(digestOf(secret), "signed-out");
+  }
+
+  /** Ends all expired secrets, and the secrets of the values for which `choose` names a reason. */
+  sweep(choose: (value: T) => Ending | undefined = () => undefined): void {
     for (const [digest, entry] of this.#entries) {
-      if (this.#isOver(entry) || isChosen(entry.value)) this.#end(digest);
+      const ending = this.#expiryOf(entry) ?? choose(entry.value);
+      if (ending !== undefined) this.#end(digest, ending);
     }
   }
 
-  #isOver({ madeAt, usedAt }: Entry<T>): boolean {
+  #expiryOf({ madeAt, usedAt }: Entry<T>): Ending | undefined {
     const { idleMs, lifeMs } = this.#limits;
-    return this.#now() >= Math.min(madeAt + lifeMs, usedAt + idleMs);
+    if (this.#now() >= usedAt + idleMs) return "idle";
+    return this.#now() >= madeAt + lifeMs ? "old" : undefined;
   }
 
-  #end(digest: string): void {
+  #end(digest: string, ending: Ending): void {
     const entry = this.#entries.get(digest);
-    if (this.#entries.delete(digest)) this.#limits.onEnd?.(entry!.value);
+    if (entry === undefined) return;
+    this.#entries.delete(digest);
+    if (this.#endings.set(digest, ending).size > this.#limits.countMax)
+      this.#endings.delete(this.#endings.keys().next().value!);
+    this.#limits.onEnd?.(entry.value);
   }
 }
 

@@ -1,6 +1,7 @@
 import { every, type Timer } from "../../../common/timers/index.ts";
 import { StatusError } from "../../../client/core/index.ts";
 import { problemOf } from "../../../server/http-api/index.ts";
+import type { Ending } from "./ending.ts";
 import type { Principal } from "./principal.ts";
 import { type SecretLimits, Secrets } from "./secrets.ts";
 
@@ -37,14 +38,14 @@ export class Sessions extends Secrets<Principal> {
     this.#timer = every(TICK_MS, () => this.#tick()).unref();
   }
 
-  endOf(principal: Principal): void {
-    this.sweep((other) => other === principal);
+  endOf(principal: Principal, ending: Ending = "refused"): void {
+    this.sweep((other) => (other === principal ? ending : undefined));
     this.#areAllDue = true;
   }
 
   close(): void {
     this.#timer.stop();
-    this.sweep(() => true);
+    this.sweep(() => "signed-out");
   }
 
   #tick(): void {

@@ -10,6 +10,7 @@ import {
   standbyFindings,
   userClient,
 } from "./connection.ts";
+import type { Ending } from "./ending.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { LoginThrottle, networkOf } from "./login-throttle.ts";
 import { authStatus, PasswordCheck } from "./password-check.ts";
@@ -68,12 +69,16 @@ export class TeamAuthenticator implements Authenticator {
       this.#verify(name, password),
     );
     const others = this.#sessions.values.filter((other) => other.name === name);
-    if (others.length >= SESSIONS_OF_USER_MAX) this.#sessions.endOf(others[0]!);
+    if (others.length >= SESSIONS_OF_USER_MAX) this.#sessions.endOf(others[0]!, "evicted");
     return this.#sessions.add(principal);
   }
 
   principalOf(token: string): Principal | undefined {
     return this.#sessions.find(token);
+  }
+
+  endingOf(token: string): Ending | undefined {
+    return this.#sessions.endingOf(token);
   }
 
   /**

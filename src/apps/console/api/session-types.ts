@@ -1,3 +1,7 @@
+import type { Ending } from "../access/ending.ts";
+
+export type { Ending };
+
 /** `GET /api/session`. It also answers while the cluster is unreachable. */
 export interface SessionInfo {
   readonly isReadOnly: boolean;
@@ -27,4 +31,6 @@ export interface SignedIn extends SessionInfo {
 export interface NoSession {
   /** Whether the page should ask for a name and a password, or for a new link. */
   readonly isTeam: boolean;
+  /** Missing if the console does not know the token, as after a restart. */
+  readonly ending?: Ending | undefined;
 }

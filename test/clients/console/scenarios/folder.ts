@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
 import type { Client } from "../../../../src/client/sdk/index.ts";
 import { putAll } from "../data.ts";
+import { answering, button } from "../page-parts.ts";
 import type { Scenarios } from "../scenario.ts";
 
 const LARGE_KEYS = Number(process.env["QUORD_FOLDER_KEYS"] ?? 10_000);
@@ -20,9 +21,6 @@ const PRODUCTION: Values = {
   "payments.json": '{\n  "currency": "EUR",\n  "timeoutMs": 5000\n}\n',
   workers: "4",
 };
-
-const button = (within: Page | Locator, name: string | RegExp): Locator =>
-  within.getByRole("button", { name, exact: true });
 
 function cell(page: Page, name: string): Locator {
   const has = page.getByRole("link", { name, exact: true });
@@ -144,7 +142,9 @@ export const scenarios: Scenarios = {
     assert.ok(await button(page, "Save all").isDisabled());
     await screenshot("folder-conflict");
     await expectAccessible();
-    await press(page, "Tab", "Tab", "Enter", "Tab", "Enter", "Tab", "Tab", "Enter", "Enter");
+    await press(page, "Tab", "Tab", "Enter", "Tab");
+    await answering(page, "yes", () => press(page, "Enter"));
+    await press(page, "Tab", "Tab", "Enter", "Enter");
     await page.getByText("Saved 4 keys").waitFor();
     assert.deepEqual(await stored(client, "race/"), {
       beat: "2",

@@ -5,6 +5,7 @@ import { Tabs } from "../../parts/tabs.tsx";
 import { getJson, type Load, lost, usePoll } from "../../shell/api.ts";
 import { href, navigate, useRoute } from "../../shell/router.ts";
 import { useStore } from "../../shell/store.ts";
+import { UserStore } from "../../shell/user-state.ts";
 import { Activity } from "./activity.tsx";
 import { Charts } from "./charts.tsx";
 import "./cluster.css";
@@ -39,11 +40,11 @@ const UNCHECKED: ClusterInfo = {
 };
 
 /** Kept while other views are open, so that the charts go on after a look at the keys. */
-let samples: readonly Sample[] = [];
+const samples = new UserStore<readonly Sample[]>(() => []);
 
 async function loadCluster(signal: AbortSignal): Promise<ClusterInfo> {
   const info = await getJson<ClusterInfo>("/api/cluster", {}, signal);
-  samples = withSample(samples, info);
+  samples.set(withSample(samples.value, info));
   return info;
 }
 
@@ -92,7 +93,7 @@ export function ClusterView() {
                 <>
                   <Figures info={info} />
                   <Members members={info.members} />
-                  <Charts members={info.members} samples={samples} />
+                  <Charts members={info.members} samples={samples.value} />
                 </>
               )}
             </>

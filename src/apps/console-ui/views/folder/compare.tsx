@@ -58,7 +58,8 @@ export function CompareView(): VNode {
 }
 
 function Form({ onSubmit, ...start }: Folders & { onSubmit: (folders: Folders) => void }): VNode {
-  const [from, to] = [useTypedKey(start.from), useTypedKey(start.to)];
+  const from = useTypedKey("source folder", start.from);
+  const to = useTypedKey("target folder", start.to);
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(
     () => form.current!.querySelector<HTMLElement>("input:invalid, [type=submit]")!.focus(),

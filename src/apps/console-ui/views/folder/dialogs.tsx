@@ -1,16 +1,17 @@
 /** The dialogs that add a row to the table, and edit a long value. Neither writes to the store. */
 import type { VNode } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { anyTextToBytes, bytesToAnyText, bytesToKey } from "../../../../common/base/index.ts";
 import { Button } from "../../parts/button.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { Problem, useAction } from "../../shell/api.ts";
+import { useDraft } from "../../shell/drafts.ts";
 import { useLeaveGuard } from "../../shell/router.ts";
 import { bytesOf, hexDraft, problemOf, textDraft } from "../value/draft.ts";
 import { BlanksWarning, DraftBar, KubernetesWarning } from "../value/editing.tsx";
-import { Editor } from "../value/editor.tsx";
+import { Editor, enterGoesToEditor } from "../value/editor.tsx";
 import { KeyField, useTypedKey } from "../value/key-field.tsx";
 import { languageOf } from "../value/syntax.ts";
 import { SchemaVerdict, SyntaxVerdict } from "../value/verdict.tsx";
@@ -20,9 +21,9 @@ import { readVersion } from "./requests.ts";
 import { stage, unsaved } from "./unsaved.tsx";
 
 export function AddDialog({ prefix, onClose }: { prefix: Uint8Array; onClose: () => void }): VNode {
-  const target = useTypedKey(prefix);
+  const target = useTypedKey("new row", prefix);
   const { key, name, isReady } = target;
-  const [text, setText] = useState("");
+  const [text, setText] = useDraft(`new row's value ${bytesToKey(prefix)}`, "");
   const value = useMemo(() => anyTextToBytes(text), [text]);
   const language = languageOf(name, "");
   const add = useAction(async () => {
@@ -38,7 +39,7 @@ export function AddDialog({ prefix, onClose }: { prefix: Uint8Array; onClose: ()
   return (
     <Dialog isWide title="Add a row" footer={footer} onClose={cancel} onSubmit={add.run}>
       <ProblemNotice problem={add.problem} />
-      <KeyField label="Key" state={target} />
+      <KeyField label="Key" state={target} onKeyDown={enterGoesToEditor} />
       <div class="field">
         <span class="value-label">Value</span>
         <div class="value-frame value-new">
@@ -54,7 +55,7 @@ export function EditDialog({ edit, onClose }: { edit: KeyEdit; onClose: () => vo
   const start = startOf(edit);
   const first = useMemo(() => (prefersHex(start) ? hexDraft : textDraft)(start), []);
   const language = useMemo(() => languageOf(bytesToAnyText(edit.key), bytesToAnyText(start)), []);
-  const [draft, setDraft] = useState(first);
+  const [draft, setDraft] = useDraft(`row's value ${bytesToKey(edit.key)}`, first);
   const problem = useMemo(() => problemOf(draft), [draft]);
   const value = useMemo(() => (problem ? undefined : bytesOf(draft)), [draft]);
   const apply = () => {

@@ -11,10 +11,11 @@ import type { FolderPage } from "../../../console/api/folder/folder-types.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
 import { counted, formatNumber } from "../../parts/bytes.tsx";
 import { useLastLoaded } from "../../parts/pager.tsx";
-import { Empty, Loaded } from "../../parts/states.tsx";
-import { getJson, type Load, useLoad } from "../../shell/api.ts";
+import { Empty, Failure, Loaded } from "../../parts/states.tsx";
+import { getJson, type Load, type Problem, useLoad } from "../../shell/api.ts";
 import { href, keyOf, startsWith } from "../../shell/bytes.ts";
-import { type Change, useLive } from "../../shell/live.ts";
+import { useDraft } from "../../shell/drafts.ts";
+import { type Change, useLive, useRetryWhileDenied } from "../../shell/live.ts";
 import { useSession } from "../../shell/session.ts";
 import { useStore } from "../../shell/store.ts";
 import { comesOrGoes, RELOAD_MS, useThrottled } from "../keys/listing.ts";
@@ -46,17 +47,11 @@ export function FolderTable({ prefix, rev }: Props): VNode {
   const [filter, setFilter] = useState("");
   const filtered = useMemo(() => concatBytes([prefix, anyTextToBytes(filter)]), [filter]);
   const load = usePage({ prefix: filtered, rev }, trail.at(-1)!);
-  const [isAdding, setAdding] = useState(false);
-  const [opened, setOpened] = useState<KeyEdit | undefined>(undefined);
+  const place = href("", { prefix, rev });
+  const [isAdding, setAdding] = useDraft(`adds a row ${place}`, false);
+  const [opened, setOpened] = useDraft<KeyEdit | undefined>(`edits a row ${place}`, undefined);
   const page = load.data;
-  if (load.problem?.status === 403) {
-    return (
-      <Empty icon="key" title="Choose a folder or a key">
-        <kbd>/</kbd> searches, the arrow keys move in the tree, and <kbd>Enter</kbd> opens.
-      </Empty>
-    );
-  }
-  return (
+  const table = (
     <section class="folder" aria-label="Keys and values">
       <div class="folder-bar">
         <h2>{page ? counted(page.offset + page.count, "key") : "Keys"}</h2>
@@ -89,9 +84,26 @@ export function FolderTable({ prefix, rev }: Props): VNode {
           <Rows key={offset} {...{ prefix, rows, canWrite }} onOpen={setOpened} />
         )}
       </Loaded>
+    </section>
+  );
+  // A dialog keeps its text also if the user loses the right to read the folder.
+  return (
+    <>
+      {load.problem?.status === 403 ? <Denied prefix={prefix} problem={load.problem} /> : table}
       {isAdding && <AddDialog prefix={prefix} onClose={() => setAdding(false)} />}
       {opened && <EditDialog edit={opened} onClose={() => setOpened(undefined)} />}
-    </section>
+    </>
+  );
+}
+
+/** Few users may read all keys, so at the top a refusal is no failure. */
+function Denied({ prefix, problem }: { prefix: Uint8Array; problem: Problem }): VNode {
+  if (prefix.length > 0)
+    return <Failure problem={problem} needs="the permission to read this folder" />;
+  return (
+    <Empty icon="key" title="Choose a folder or a key">
+      <kbd>/</kbd> searches, the arrow keys move in the tree, and <kbd>Enter</kbd> opens.
+    </Empty>
   );
 }
 
@@ -107,6 +119,7 @@ function usePage({ prefix, rev }: Props, { after, offset }: Start): Load<Page> {
     const matters = (change: Change) => comesOrGoes(change) || ids.has(bytesToKey(change.key));
     if (hasGap || load.isLoading || changes.some(matters)) reloadSoon();
   });
+  useRetryWhileDenied(load);
   // After a save, the old values would otherwise show again until the change is reported.
   useEffect(() => unsaved.listen(() => unsaved.value === NO_EDITS && load.reload()), []);
   return load;

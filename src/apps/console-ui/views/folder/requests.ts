@@ -5,7 +5,7 @@ import { counted } from "../../parts/bytes.tsx";
 import { toast } from "../../parts/toast.tsx";
 import { Problem, problemOf, send } from "../../shell/api.ts";
 import { type KeyJson, keyOf, valueOf } from "../../shell/bytes.ts";
-import { Store } from "../../shell/store.ts";
+import { UserStore } from "../../shell/user-state.ts";
 import { readKey } from "../value/stored.ts";
 import { offerUndo } from "../value/undo.tsx";
 import {
@@ -24,7 +24,7 @@ import {
 const ATTEMPTS_MAX = 3;
 
 /** The latest undo of a save, for views that do not follow changes. */
-export const lastUndo = new Store<Saved | undefined>(undefined);
+export const lastUndo = new UserStore<Saved | undefined>(() => undefined);
 
 export async function readVersion(key: Uint8Array): Promise<Version> {
   const { pair, value, revision, author, kubernetes } = await readKey(key);

@@ -133,6 +133,8 @@ function Change({ edit, onChange }: { edit: KeyEdit; onChange: (edit: KeyEdit) =
   const kind = kindOf(edit);
   const name = source && looksSecret(source) ? source : key;
   const drop = () => onChange(reverted(edit));
+  const isTyped = value !== undefined && source === undefined;
+  const keepTheirs = () => (!isTyped || confirm("Discard your change of this key?")) && drop();
   return (
     <section class="key-change" aria-label={visibleText(key)}>
       <div class="key-change-head">
@@ -147,7 +149,7 @@ function Change({ edit, onChange }: { edit: KeyEdit; onChange: (edit: KeyEdit) =
         )}
         {theirs ? (
           <>
-            <Button isSmall onClick={drop}>
+            <Button isSmall onClick={keepTheirs}>
               Keep theirs
             </Button>
             <Button isSmall onClick={() => onChange(rebased(edit, theirs))}>

@@ -3,30 +3,16 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { Button } from "../../parts/button.tsx";
 import { counted } from "../../parts/bytes.tsx";
-import { entry } from "../../shell/session.ts";
-import { Store, useStore } from "../../shell/store.ts";
+import { draftStore } from "../../shell/drafts.ts";
+import { useStore } from "../../shell/store.ts";
 import { type Edits, type KeyEdit, NO_EDITS, withEdit } from "./edits.ts";
 import { Review } from "./review.tsx";
 
-export const unsaved = new Store<Edits>(NO_EDITS);
+export const unsaved = draftStore(NO_EDITS, (edits) => edits.size === 0);
 
 export function stage(edit: KeyEdit): void {
   unsaved.set(withEdit(unsaved.value, edit));
 }
-
-/** The user who made the edits. They outlast the end of a session, but only for this user. */
-let owner: string | undefined;
-
-entry.listen(() => {
-  if (entry.value.kind !== "in") return;
-  const { user, isReadOnly } = entry.value.session;
-  if (user !== owner || isReadOnly) unsaved.set(NO_EDITS);
-  owner = user;
-});
-
-addEventListener("beforeunload", (event) => {
-  if (unsaved.value.size > 0) event.preventDefault();
-});
 
 /** The number of edits, and the way to their review. Renders nothing without edits. */
 export function UnsavedBar(): VNode | null {

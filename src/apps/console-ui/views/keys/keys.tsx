@@ -1,9 +1,9 @@
 /** The view Keys: the tree at the left; at the right the folder or a key, and what changes. */
 import "./keys.css";
-import { useState } from "preact/hooks";
 import { bytesToKey, EMPTY_BYTES } from "../../../../common/base/index.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
 import { Text } from "../../parts/text.tsx";
+import { useDraft } from "../../shell/drafts.ts";
 import { href, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 import { FolderTable } from "../folder/folder-table.tsx";
@@ -33,6 +33,11 @@ const DIALOGS = {
   past: PastDialog,
 };
 type DialogName = keyof typeof DIALOGS;
+
+interface Opened {
+  readonly name: DialogName;
+  readonly prefix: Uint8Array;
+}
 
 export function KeysView() {
   const route = useRoute();
@@ -101,7 +106,7 @@ function Actions({ prefix, isPast }: { prefix: Uint8Array; isPast: boolean }) {
   const canWrite = !useSession().isReadOnly && !isPast;
   // A dialog keeps the prefix that it was opened for: the browser's Back button can change the
   // current prefix while it is open.
-  const [opened, setOpened] = useState<{ name: DialogName; prefix: Uint8Array } | undefined>();
+  const [opened, setOpened] = useDraft<Opened | undefined>("folder's dialog", undefined);
   const open = (name: DialogName) => setOpened({ name, prefix });
   const OpenDialog = opened && DIALOGS[opened.name];
   // A narrow window shows only the icons, and the label as a tooltip.

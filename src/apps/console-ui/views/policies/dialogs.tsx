@@ -14,8 +14,9 @@ import { Text } from "../../parts/text.tsx";
 import { toast } from "../../parts/toast.tsx";
 import { Problem, send, useAction, useLoad } from "../../shell/api.ts";
 import { keyOf } from "../../shell/bytes.ts";
+import { useDraft } from "../../shell/drafts.ts";
 import { useLeaveGuard } from "../../shell/router.ts";
-import { Editor } from "../value/editor.tsx";
+import { Editor, enterGoesToEditor } from "../value/editor.tsx";
 import { deleteKey, readKey, type Stored, writeKey } from "../value/stored.ts";
 import { toastWithUndo } from "../value/undo.tsx";
 import { SyntaxVerdict } from "../value/verdict.tsx";
@@ -45,7 +46,7 @@ interface Props {
 export function PolicyDialog({ name, ignoring, onClose }: Props) {
   const load = useLoad(async () => name !== undefined && (await readKey(policyKey(name))), []);
   if (name === undefined) return <PolicyForm {...{ name, ignoring, onClose }} />;
-  if (load.data) return <PolicyForm {...{ name, ignoring, onClose }} base={load.data} />;
+  if (load.data) return <PolicyForm {...{ name, ignoring, onClose }} stored={load.data} />;
   return (
     <Dialog title="Edit the policy" onClose={onClose}>
       <Loaded load={load} needs="permission to read the policy's key">
@@ -69,10 +70,12 @@ async function trialOf(name: string, text: string): Promise<PolicyTrial> {
   return { ...trial, warnings: [...doubts, ...trial.warnings] };
 }
 
-function PolicyForm({ name: given, base, ignoring, onClose }: Props & { base?: Stored }) {
+function PolicyForm({ name: given, stored, ignoring, onClose }: Props & { stored?: Stored }) {
+  // A draft may replace only the version from which it began, also after a new sign-in.
+  const [base] = useDraft(`policy's base ${given ?? ""}`, stored);
   const [first] = useState(() => textOf(base));
-  const [name, setName] = useState(given ?? "");
-  const [text, setText] = useState(first);
+  const [name, setName] = useDraft(`policy's name ${given ?? ""}`, given ?? "");
+  const [text, setText] = useDraft(`policy's text ${given ?? ""}`, first);
   const value = useMemo(() => textToBytes(text), [text]);
   const [tried, setTried] = useState<{ name: string; text: string; trial: PolicyTrial }>();
   const trial = tried?.name === name && tried.text === text ? tried.trial : undefined;
@@ -114,6 +117,7 @@ function PolicyForm({ name: given, base, ignoring, onClose }: Props & { base?: S
           readOnly={base !== undefined}
           value={name}
           onInput={(event) => setName(event.currentTarget.value)}
+          onKeyDown={enterGoesToEditor}
         />
       </Field>
       <div class="field">

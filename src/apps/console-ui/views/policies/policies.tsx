@@ -1,5 +1,4 @@
 /** The view Policies: each policy with its use of its limits, and the stored bytes by prefix. */
-import { useState } from "preact/hooks";
 import { formatSize, policyKey } from "../../../../wire/policy/index.ts";
 import type { PolicyInfo, PolicyList } from "../../../console/api/policies-types.ts";
 import { Badge } from "../../parts/badge.tsx";
@@ -12,6 +11,7 @@ import { type Column, Table } from "../../parts/table.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
 import { Text } from "../../parts/text.tsx";
 import { getJson, usePoll } from "../../shell/api.ts";
+import { useDraft } from "../../shell/drafts.ts";
 import { href, navigate, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 import { DeletePolicyDialog, PolicyDialog } from "./dialogs.tsx";
@@ -31,7 +31,7 @@ type Task = { kind: "edit"; name?: string } | { kind: "delete"; policy: PolicyIn
 export function PoliciesView() {
   const tab = useRoute().text("tab") === "usage" ? "usage" : "policies";
   const load = usePoll((signal) => getJson<PolicyList>("/api/policies", {}, signal), [], POLL_MS);
-  const [task, setTask] = useState<Task>();
+  const [task, setTask] = useDraft<Task | undefined>("policies' dialog", undefined);
   const { isReadOnly } = useSession();
   const select = (id: string) =>
     navigate(href("/policies", { tab: id === "usage" ? id : undefined }));

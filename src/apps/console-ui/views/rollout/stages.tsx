@@ -11,7 +11,8 @@ import { formatSeconds, Time } from "../../parts/time.tsx";
 import { type KeyJson, keyOf } from "../../shell/bytes.ts";
 import { href } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
-import { Store, useStore } from "../../shell/store.ts";
+import { useStore } from "../../shell/store.ts";
+import { UserStore } from "../../shell/user-state.ts";
 import { inOwnWords } from "../../shell/wording.ts";
 import { folderOf, unlessEmpty } from "../keys/paths.ts";
 import { Names, Problems } from "./machine-lists.tsx";
@@ -21,7 +22,7 @@ const NAMES_SHOWN = 3;
 /** The console's process keeps fewer results than this, so none comes back. */
 const DISMISSED_MAX = 64;
 
-const dismissed = new Store<readonly string[]>([]);
+const dismissed = new UserStore<readonly string[]>(() => []);
 
 interface Props {
   readonly stages: readonly ReportedStage[];

@@ -1,13 +1,14 @@
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
-import { anyTextToBytes } from "../../../../common/base/index.ts";
+import { anyTextToBytes, bytesToKey } from "../../../../common/base/index.ts";
 import { Button } from "../../parts/button.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Field } from "../../parts/field.tsx";
 import { ProblemNotice } from "../../parts/states.tsx";
 import { useAction } from "../../shell/api.ts";
+import { useDraft } from "../../shell/drafts.ts";
 import { useLeaveGuard } from "../../shell/router.ts";
 import { deleteOf, StageWarning } from "../rollout/stage-warning.tsx";
-import { Editor } from "./editor.tsx";
+import { Editor, enterGoesToEditor } from "./editor.tsx";
 import { KeyField, useTypedKey } from "./key-field.tsx";
 import { showKey, writeKey } from "./stored.ts";
 import { languageOf } from "./syntax.ts";
@@ -17,10 +18,10 @@ import { SchemaVerdict, SyntaxVerdict, WriteVerdict } from "./verdict.tsx";
 
 /** The dialog that creates a key. It never replaces a key that exists. */
 export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose: () => void }) {
-  const target = useTypedKey(prefix);
+  const target = useTypedKey("new key", prefix);
   const { name, key } = target;
-  const [ttl, setTtl] = useState("");
-  const [text, setText] = useState("");
+  const [ttl, setTtl] = useDraft(`new key's TTL ${bytesToKey(prefix)}`, "");
+  const [text, setText] = useDraft(`new key's value ${bytesToKey(prefix)}`, "");
   const [taken, setTaken] = useState<string | undefined>(undefined);
   const [isCreated, setCreated] = useState(false);
   const isTtlWrong = ttl.trim() !== "" && ttlSecondsOf(ttl) === undefined;
@@ -56,6 +57,7 @@ export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
       <KeyField
         label="Key"
         state={target}
+        onKeyDown={enterGoesToEditor}
         error={taken === name && "This key exists already, and was left as it is."}
       />
       {target.isReady && <StageWarning of={{ key }} />}

@@ -1,14 +1,19 @@
 /** An edit, from the editor through the review to the save, or to a conflict and back. */
 import type { VNode } from "preact";
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { bytesToAnyText, equalBytes, indentJson, isJson } from "../../../../common/base/index.ts";
+import { useMemo, useState } from "preact/hooks";
+import {
+  bytesToAnyText,
+  bytesToKey,
+  equalBytes,
+  indentJson,
+  isJson,
+} from "../../../../common/base/index.ts";
 import { blanksWarning } from "../../../../wire/properties/index.ts";
 import { Button } from "../../parts/button.tsx";
 import { Notice } from "../../parts/states.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
-import { token } from "../../shell/api.ts";
+import { useDraft } from "../../shell/drafts.ts";
 import { useLeaveGuard } from "../../shell/router.ts";
-import { useSession } from "../../shell/session.ts";
 import { Author } from "./about.tsx";
 import { bytesOf, type Draft, hexDraft, problemOf, textDraft } from "./draft.ts";
 import { Editor } from "./editor.tsx";
@@ -43,7 +48,7 @@ interface Props {
 }
 
 export function Editing({ keyBytes, start, latest, onDone }: Props) {
-  const [edit, setEdit] = useState(start);
+  const [edit, setEdit] = useDraft(`edit ${bytesToKey(keyBytes)}`, start);
   const [step, setStep] = useState<Step>({ kind: "edit" });
   const { base, draft } = edit;
   const hasChanges = useHasChanges(edit);
@@ -54,7 +59,6 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
     [],
   );
   useLeaveGuard(hasChanges);
-  useRescue(keyBytes, hasChanges ? edit : undefined);
   const theirs = latest && isNewer(latest, base) ? latest : undefined;
 
   const review = () => {
@@ -220,29 +224,4 @@ export function DraftBar({
       )}
     </div>
   );
-}
-
-/**
- * The edit that was open when the session ended. It is restored if the same user signs in again.
- */
-let interrupted: { key: Uint8Array; user: string | undefined; edit: Edit } | undefined;
-
-function useRescue(key: Uint8Array, edit: Edit | undefined): void {
-  const { user } = useSession();
-  const latest = useRef(edit);
-  latest.current = edit;
-  useLayoutEffect(
-    () => () => {
-      if (token.value === undefined && latest.current)
-        interrupted = { key, user, edit: latest.current };
-    },
-    [],
-  );
-}
-
-export function takeInterruptedEdit(key: Uint8Array, user: string | undefined): Edit | undefined {
-  const found = interrupted;
-  if (found === undefined || found.user !== user || !equalBytes(found.key, key)) return undefined;
-  interrupted = undefined;
-  return found.edit;
 }

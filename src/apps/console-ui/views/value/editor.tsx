@@ -36,3 +36,14 @@ export function Editor(props: Props) {
     </div>
   );
 }
+
+/**
+ * For the field of a name above an editor. Enter moves on to the editor, where it would otherwise
+ * submit the form before the value is typed.
+ */
+export function enterGoesToEditor(event: KeyboardEvent): void {
+  if (event.key !== "Enter" || event.isComposing) return;
+  event.preventDefault();
+  const host = (event.currentTarget as HTMLInputElement).form!.querySelector(".value-editor")!;
+  host.shadowRoot?.querySelector<HTMLElement>("[contenteditable]")!.focus();
+}

@@ -40,7 +40,7 @@ export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
   const [format, setFormat] = useState("auto");
   const [prune, setPrune] = useState(false);
   const [choices, setChoices] = useState<Choices>({});
-  const target = useTypedKey(prefix);
+  const target = useTypedKey("import", prefix);
   const isElsewhere = !equalBytes(target.key, prefix);
   const params = { ...choices, prefix: target.key, name: file?.name, format, prune };
   const load = useLoad(

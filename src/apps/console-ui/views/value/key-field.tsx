@@ -1,8 +1,9 @@
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { anyTextToBytes, bytesToAnyText } from "../../../../common/base/index.ts";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { anyTextToBytes, bytesToAnyText, bytesToKey } from "../../../../common/base/index.ts";
 import { Field } from "../../parts/field.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
+import { useDraft } from "../../shell/drafts.ts";
 
 export interface TypedKey {
   readonly typed: string;
@@ -16,9 +17,10 @@ export interface TypedKey {
 
 /**
  * The state of a key field whose initial value is `start`. Invisible bytes are shown as escapes.
+ * `purpose` tells the field's draft from those of other fields.
  */
-export function useTypedKey(start: Uint8Array): TypedKey {
-  const [typed, setTyped] = useState(visibleText(start));
+export function useTypedKey(purpose: string, start: Uint8Array): TypedKey {
+  const [typed, setTyped] = useDraft(`${purpose} ${bytesToKey(start)}`, visibleText(start));
   let [name, rest] = ["", typed];
   // The unchanged beginning is taken from `start` itself, so a literal backslash in it stays one.
   for (const character of bytesToAnyText(start)) {
@@ -38,9 +40,10 @@ interface Props {
   readonly label: string;
   readonly state: TypedKey;
   readonly error?: ComponentChildren;
+  readonly onKeyDown?: (event: KeyboardEvent) => void;
 }
 
-export function KeyField({ label, state: { typed, setTyped, name }, error }: Props) {
+export function KeyField({ label, state: { typed, setTyped, name }, error, onKeyDown }: Props) {
   const field = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => field.current!.setSelectionRange(typed.length, typed.length), []);
   const hint =
@@ -61,6 +64,7 @@ export function KeyField({ label, state: { typed, setTyped, name }, error }: Pro
         spellcheck={false}
         value={typed}
         onInput={(event) => setTyped(event.currentTarget.value)}
+        onKeyDown={onKeyDown}
       />
     </Field>
   );

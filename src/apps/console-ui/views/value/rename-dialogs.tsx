@@ -23,7 +23,7 @@ interface Props {
 }
 
 export function RenameKeyDialog({ keyBytes: key, stored, onClose }: Props) {
-  const target = useTypedKey(key);
+  const target = useTypedKey("key's new name", key);
   const action = useAction(async () => {
     const revision = await rename(key, target.key, stored.revision);
     const undo = async () => void (await rename(target.key, key, revision));
@@ -80,7 +80,7 @@ export function RenamePrefixDialog({
 }) {
   const load = useLoad((signal) => getJson<PrefixAnswer>("/api/prefix", { prefix }, signal), []);
   const { count = 0, seen = 0 } = load.data ?? {};
-  const target = useTypedKey(prefix);
+  const target = useTypedKey("folder's new name", prefix);
   const to = anyTextToBytes(target.name.replace(/\/?$/, "/"));
   const isReady = target.isReady && count > 0 && !load.isLoading;
   const action = usePreviewedWrite(load, async () => {

@@ -119,7 +119,9 @@ export function ConflictDialog({
   }, [base, mine, theirs]);
   const footer = (
     <>
-      <Button onClick={onDiscard}>Discard mine</Button>
+      <Button onClick={() => confirm("Discard your unsaved changes?") && onDiscard()}>
+        Discard mine
+      </Button>
       <span class="grow" />
       <Button onClick={() => onResolve(theirs, mine, "review")}>
         {theirs.pair ? "Replace theirs…" : "Create it again…"}

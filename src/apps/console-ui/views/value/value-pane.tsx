@@ -3,24 +3,18 @@ import { bytesToAnyText, equalBytes } from "../../../../common/base/index.ts";
 import { Button, CopyButton, LinkButton } from "../../parts/button.tsx";
 import { Empty, Loaded } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
-import { useLoad, useTimer } from "../../shell/api.ts";
-import { liveState, useLive } from "../../shell/live.ts";
+import { useLoad } from "../../shell/api.ts";
+import { useDraft } from "../../shell/drafts.ts";
+import { useLive, useRetryWhileDenied } from "../../shell/live.ts";
 import { href } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
-import { useStore } from "../../shell/store.ts";
 import { KeyFacts, KubernetesCard } from "./about.tsx";
 import { DeleteKeyDialog } from "./delete-dialogs.tsx";
-import { type Edit, Editing, editOf, takeInterruptedEdit } from "./editing.tsx";
+import { type Edit, Editing, editOf } from "./editing.tsx";
 import { RenameKeyDialog } from "./rename-dialogs.tsx";
 import { isOpaque, readKey, type Stored } from "./stored.ts";
 import { Viewer } from "./viewer.tsx";
 import "./value.css";
-
-/**
- * The tab's single event stream watches a prefix. If the user may not watch it, the key is polled
- * at this interval.
- */
-const POLL_MS = 2000;
 
 interface Props {
   readonly keyBytes: Uint8Array;
@@ -34,16 +28,16 @@ export function ValuePane(props: Props) {
 }
 
 function Pane({ keyBytes: key, revision }: Props) {
-  const { isReadOnly, user } = useSession();
+  const { isReadOnly } = useSession();
   const load = useLoad((signal) => readKey(key, revision, signal), []);
   useLive(revision === undefined ? key : undefined, ({ changes, hasGap }) => {
     if (hasGap || changes.some((change) => equalBytes(change.key, key))) load.reload();
   });
-  const isPolling = useStore(liveState) === "refused" && revision === undefined;
-  useTimer(load.reload, isPolling && load.data !== undefined ? POLL_MS : undefined);
-  const [edit, setEdit] = useState<Edit | undefined>(() => takeInterruptedEdit(key, user));
+  useRetryWhileDenied(load);
+  const place = href("", { key, rev: revision });
+  const [edit, setEdit] = useDraft<Edit | undefined>(`edits a key ${place}`, undefined);
   const [doomed, setDoomed] = useState<Stored | undefined>(undefined);
-  const [isRenaming, setRenaming] = useState(false);
+  const [isRenaming, setRenaming] = useDraft(`renames a key ${place}`, false);
   const stored = load.data;
   const mayChange = !isReadOnly && revision === undefined && stored?.pair && !edit;
   const name = bytesToAnyText(key);
