@@ -1,12 +1,12 @@
 import type { VNode } from "preact";
-import { useEffect } from "preact/hooks";
 import type { Undone } from "../../../console/api/undo/undo-types.ts";
 import { Button } from "../../parts/button.tsx";
 import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { toast } from "../../parts/toast.tsx";
 import { problemOf, send } from "../../shell/api.ts";
-import { Store, useStore } from "../../shell/store.ts";
+import { useStore } from "../../shell/store.ts";
+import { UserStore } from "../../shell/user-state.ts";
 import { undoJson } from "../folder/edits.ts";
 import type { Scope } from "../history/scope.ts";
 import { mayEndStage, StageWarning, type Write } from "../rollout/stage-warning.tsx";
@@ -15,13 +15,19 @@ import { readKey } from "./stored.ts";
 /** Resolves with a sentence if it has done only a part. Rejects with `Problem`. */
 type Undo = () => Promise<string | undefined>;
 
+interface Question {
+  readonly message: string;
+  readonly write: Write;
+  readonly undo: Undo;
+}
+
 /** The undo that waits for the person's answer. */
-const question = new Store<{ message: string; write: Write; undo: Undo } | undefined>(undefined);
+const question = new UserStore<Question | undefined>(() => undefined);
 
 /**
- * Reports a write, and offers to roll it back. The undo is refused after a later change in the
- * scope. Without a `revision` the write had nothing to do: another client had made the change, or
- * an attempt whose answer was lost. `undoing` is what the undo would write.
+ * Reports a write, and offers to undo it. The undo is refused after a later change of a key that
+ * the write has changed. Without a `revision` the write had nothing to do: another client had made
+ * the change, or an attempt whose answer was lost. `undoing` is what the undo would write.
  */
 export function toastWithUndo(
   message: string,
@@ -30,16 +36,16 @@ export function toastWithUndo(
   undoing: Write = { of: scope },
 ): void {
   if (revision === undefined) return toast("This was done already. History can undo it.");
-  const params = { ...scope, to: revision - 1, seen: revision };
+  const params = { ...scope, revision, seen: revision };
   offerUndo(message, undoing, async () => {
-    const { skipped } = await send<Undone>("POST", "/v1/rollback", { params });
+    const { skipped } = await send<Undone>("POST", "/api/undo", { params });
     if (skipped.length === 0) return undefined;
     if (scope.key !== undefined) return void (await undoLeased(scope.key, revision));
     return `Undone, except for ${counted(skipped.length, "key")} with a lease.`;
   });
 }
 
-/** A rollback skips a key with a lease, but here the person has just written that very key. */
+/** An undo skips a key with a lease, but here the person has just written that very key. */
 async function undoLeased(key: Uint8Array, revision: number): Promise<void> {
   const [before, after] = await Promise.all([readKey(key, revision - 1), readKey(key, revision)]);
   const base = { ...before, value: before.pair && before.value, lease: before.pair?.lease };
@@ -65,11 +71,10 @@ function reportFailure(error: unknown): void {
   toast(`The undo has failed: ${problemOf(error).message}`, { tone: "danger" });
 }
 
-/** The question before an undo that may end a stage. It ends with the session. */
+/** The question before an undo that may end a stage. */
 export function UndoQuestion(): VNode | null {
   const asked = useStore(question);
   const close = () => question.set(undefined);
-  useEffect(() => close, []);
   if (asked === undefined) return null;
   const confirm = () => {
     close();
