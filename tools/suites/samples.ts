@@ -17,7 +17,7 @@ export const SAMPLES: readonly string[] = [
   "space --seed 1 --mb 8 --only ^20.B.to.100",
   "sim --seeds 10",
   "explore grow shrink grow-snapshot grow-late slow-follower elections replica old-votes file-removal",
-  "console --quick --server quord --only ^(safety|keys|folder):",
+  "console --quick --server quord --only ^(safety|session|live|editor|import|keys|folder):",
   "site --quick",
   "tutorials",
   "stages --no-java --only ^a.(good|file.that.(nginx|becomes))",

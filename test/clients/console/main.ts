@@ -6,7 +6,7 @@
  *   npm run suite -- console [--quick] [--only REGEXP] [--server quord|etcd]
  *                            [--screenshots DIR] [--keep]
  *
- * `--quick` plays every fourth scenario of each view and all of `safety.ts` with quord, and the
+ * `--quick` plays every fourth scenario of each view and all of `WHOLE_FILES` with quord, and the
  * second scenario of each view with etcd.
  *
  * `--only` is matched against "FILE: CLAIM". `--keep` plays nothing: it prints a link, and another
@@ -23,6 +23,8 @@ import { findProgram } from "../../lib/system-programs.ts";
 import { play, type Scenarios } from "./scenario.ts";
 import { checkSignIns, TOKENS } from "./sign-ins.ts";
 import { Fixture } from "./fixture.ts";
+
+const WHOLE_FILES = new Set(["safety.ts", "session.ts", "live.ts", "editor.ts", "import.ts"]);
 
 const text = { type: "string" } as const;
 const flag = { type: "boolean" } as const;
@@ -50,7 +52,7 @@ function isHere(program: string, path: string | undefined, claim: string): boole
 function sampleOf<T>(scenarios: readonly T[], file: string, kind: Kind): readonly T[] {
   if (!values.quick) return scenarios;
   if (kind === "etcd") return scenarios.slice(1, 2);
-  return file === "safety.ts" ? scenarios : everyNth(scenarios, 4);
+  return WHOLE_FILES.has(file) ? scenarios : everyNth(scenarios, 4);
 }
 
 async function chosenScenarios(kind: Kind): Promise<[string, Scenarios[string]][]> {
