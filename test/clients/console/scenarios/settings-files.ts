@@ -62,7 +62,7 @@ export const browserScenarios: Scenarios = {
       .click();
     for (const [text, cause] of [
       ["paths[/admin/**]=staff\npaths[/**]=open", "the order of a map is not kept"],
-      ["shop.workers=8", "no program could read the prefix"],
+      ["SHOP_WORKERS=8", "also in other keys, which would stay"],
     ] as const) {
       const file = { name: "a.properties", mimeType: "text/plain", buffer: Buffer.from(text) };
       await dialog.getByLabel("File", { exact: true }).setInputFiles(file);
@@ -72,7 +72,7 @@ export const browserScenarios: Scenarios = {
     await dialog.getByLabel("A changed meaning").selectOption("Store anyway");
     await dialog.getByRole("button", { name: "Import 1 change" }).click();
     await dialog.waitFor({ state: "detached" });
-    assert.equal((await client.get("meaning/shop.workers"))?.text, "8");
+    assert.equal((await client.get("meaning/SHOP_WORKERS"))?.text, "8");
     await client.delete({ prefix: "meaning/" });
   },
 
