@@ -1,9 +1,11 @@
 /** What each kind of client makes of a watch that a change of users or roles ends. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test, type TestContext } from "node:test";
 import { AUTHENTICATE } from "../../src/client/core/index.ts";
-import { PermissionDeniedError, watchCache } from "../../src/client/sdk/index.ts";
+import { type Client, PermissionDeniedError, watchCache } from "../../src/client/sdk/index.ts";
+import { ctlProgram, peer } from "../lib/binaries.ts";
 import { clientOf, startFixture, take } from "../lib/clients/fixture.ts";
 import { startProxy } from "../lib/proxy.ts";
 import { until } from "../lib/until.ts";
@@ -71,6 +73,73 @@ test("a client with a valid password watches on after auth enable and a new pass
   assert.equal((await changes.next()).done, false);
   assert.equal((await events.next())?.data.status, 401);
 });
+
+/** Starts etcd's own `etcdctl watch secret`. `sees` writes the value until it is printed. */
+function etcdctlWatch(t: TestContext, root: Client, endpoint: string, user: string) {
+  const flags = [`--endpoints=${endpoint}`, `--user=${user}:pw`, "--dial-timeout=1m"];
+  const child = spawn(ctlProgram("etcd"), [...flags, "watch", "secret"]);
+  t.after(() => child.kill());
+  let output = "";
+  for (const pipe of [child.stdout, child.stderr]) pipe.on("data", (text) => (output += text));
+  const sees = (value: string) =>
+    until(async () => {
+      assert.equal(child.exitCode, null, output);
+      await root.put("secret", value);
+      return output.includes(`\n${value}\n`);
+    });
+  const ended = once(child, "close").then(() => output);
+  return { child, sees, ended };
+}
+
+const NEEDS_ETCD = { skip: peer("etcdctl") === undefined && "etcd not found" };
+
+test("etcdctl watches on after auth enable, also behind the grpc-proxy", NEEDS_ETCD, async (t) => {
+  const { fixture, root } = await start(t);
+  const proxy = await startProxy("grpc-proxy", [fixture.endpoint]);
+  t.after(() => proxy.kill());
+  const watches = [fixture, proxy].map(({ endpoint }) => etcdctlWatch(t, root, endpoint, "app"));
+  for (const { sees } of watches) await sees("before");
+  await root.auth.enable();
+  await root.put("secret", "once");
+  for (const { child, sees, ended } of watches) {
+    await sees("after");
+    child.kill();
+    assert.equal((await ended).match(/^once$/gm)?.length, 1);
+  }
+});
+
+const CHANGES: Readonly<Record<string, (root: Client) => Promise<unknown>>> = {
+  "is deleted": (root) => root.users.delete("old"),
+  "gets a new password": (root) => root.users.changePassword("old", "next"),
+  "loses its role": (root) => root.users.revokeRole("old", "app"),
+  "began before auth enable": (root) => root.auth.enable(),
+};
+
+for (const [what, change] of Object.entries(CHANGES)) {
+  test(
+    `behind etcd's proxy, no watch goes silent if another user ${what}`,
+    NEEDS_ETCD,
+    async (t) => {
+      const { fixture, root } = await start(t);
+      await root.users.add("old", "pw");
+      await root.users.grantRole("old", "app");
+      if (!what.includes("auth enable")) await root.auth.enable();
+      const proxy = await startProxy("grpc-proxy", [fixture.endpoint], { kind: "etcd" });
+      t.after(() => proxy.kill());
+      const old = etcdctlWatch(t, root, proxy.endpoint, "old");
+      await old.sees("first");
+      const other = etcdctlWatch(t, root, proxy.endpoint, "app");
+      await other.sees("second");
+
+      await change(root);
+      await root.put("secret", "rotated");
+      await until(() => old.child.exitCode !== null && other.child.exitCode !== null);
+      assert.doesNotMatch(await old.ended, /rotated/);
+      assert.match(await other.ended, /has been compacted/);
+      await etcdctlWatch(t, root, proxy.endpoint, "app").sees("third");
+    },
+  );
+}
 
 test("watches over JSON and WebSocket get the denial, and no later value", async (t) => {
   const { fixture, root } = await start(t);

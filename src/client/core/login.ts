@@ -33,7 +33,7 @@ export function isStaleToken(message: string): boolean {
 
 /**
  * Whether a sign-in may help after this refusal. `token` was sent with the call. An empty one dates
- * from before authentication was turned on, which cancels watches with "permission denied".
+ * from before authentication was turned on, and a member then judges the certificate instead.
  */
 export function needsSignIn(message: string, token: string | undefined): boolean {
   const isDenied = message.endsWith(fail("permissionDenied").message);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { textToBytes } from "../../../common/base/index.ts";
-import { api, decodeMessage, encodeMessage, type Init } from "../../../wire/proto/index.ts";
+import { api, CODE, decodeMessage, encodeMessage, type Init } from "../../../wire/proto/index.ts";
 import {
   fakeClient,
   type FakeStream,
@@ -63,6 +63,12 @@ test("a watch that a member ends is told only the revision that it has reached",
   const { answer, nextRevision } = await watching(t, { startRevision: 4 });
   answer({ canceled: true, cancelReason: "etcdserver: permission denied" });
   assert.equal(await nextRevision(), 3);
+});
+
+test("a client without a token is asked to log in when its watch may not resume", async (t) => {
+  const { call, answer } = await watching(t, {});
+  answer({ created: true, canceled: true, cancelReason: "etcdserver: permission denied" });
+  assert.equal((await call.over).code, CODE.unavailable);
 });
 
 test("progress names each watch while another is canceled at the member only", async (t) => {

@@ -1,13 +1,7 @@
 import { bytesToKey } from "../../../common/base/index.ts";
 import { every, type Timer } from "../../../common/timers/index.ts";
 import { type api, CODE } from "../../../wire/proto/index.ts";
-import {
-  type Client,
-  FROM_KEY,
-  isStaleToken,
-  kv,
-  StatusError,
-} from "../../../client/core/index.ts";
+import { type Client, FROM_KEY, kv, needsSignIn, StatusError } from "../../../client/core/index.ts";
 import { Tally } from "../../../server/api/index.ts";
 import { Batches } from "../batches.ts";
 import { metadataOf } from "../calls.ts";
@@ -162,7 +156,7 @@ export class WatchGroups implements BroadcastEvents {
     for (const watcher of this.#dissolve(broadcast)) {
       if (cause instanceof StatusError) watcher.sink.failed(cause);
       else if (isRestore) watcher.sink.canceled(watcher, cause);
-      else if (isStaleToken(cause.cancelReason)) {
+      else if (cause.created && needsSignIn(cause.cancelReason, watcher.token)) {
         // Only the client can get a new token. It does so when it opens its stream again.
         watcher.sink.failed(
           new StatusError(CODE.unavailable, "grpc-proxy: the token is too old to resume the watch"),

@@ -109,15 +109,64 @@ serverTest("progress names each watch until the client has confirmed a withdrawa
   );
 });
 
-serverTest("turning authentication on ends the watches that no user may have", async (cluster) => {
-  const { leader, enableAuth } = cluster;
-  const watches = [watch(leader, {}), watch(leader, { token: "any.1" }), watch(leader, READER)];
+serverTest(
+  "turning authentication on asks for a login where a stream has no rights",
+  async (it) => {
+    const { leader, enableAuth } = it;
+    const callers = [{}, { token: "any.1" }, { commonName: "no user" }];
+    const lost = callers.map((who) => watch(leader, who));
+    const kept = watch(leader, READER);
+    await enableAuth();
+    await put(leader, "new");
+    assert.deepEqual(kept.seen(), ["new"]);
+    for (const { call, seen } of lost) {
+      assert.deepEqual(await call.over, { ...fail("userEmpty"), code: CODE.unavailable });
+      assert.deepEqual(seen(), []);
+    }
+  },
+);
+
+serverTest("a watch outlasts turning authentication off and on", async ({ leader, enableAuth }) => {
   await enableAuth();
+  const { seen } = watch(leader, await logIn(leader, "owner"));
+  await leader.call(Auth.AuthDisable, {}, ROOT);
+  await put(leader, "off");
+  await leader.call(Auth.AuthEnable, {});
+  await put(leader, "on");
+  assert.deepEqual(seen(), ["off", "on"]);
+});
+
+/** What etcd's grpc-proxy sends with its one stream, and with each watch. */
+const GO = { "user-agent": "grpc-go/1.79.0" };
+const PROXIED = { prevKv: true, progressNotify: true };
+const CLIENT_V3 = { ...GO, "client-api-version": "3.7.0" };
+
+serverTest("a stream like that of etcd's proxy ends all its watches as compacted", async (it) => {
+  const { leader, enableAuth, sleep } = it;
+  await enableAuth();
+  const { call } = watch(leader, { ...OWNER, metadata: GO }, { key, ...PROXIED });
+  call.write({ createRequest: { ...OWN, ...PROXIED } });
+  const direct = [
+    watch(leader, { ...OWNER, metadata: GO }),
+    watch(leader, { ...OWNER, metadata: { ...GO, hasleader: "true" } }, { ...OWN, ...PROXIED }),
+    watch(leader, { ...OWNER, metadata: CLIENT_V3 }, { ...OWN, ...PROXIED }),
+    watch(leader, OWNER, { ...OWN, ...PROXIED }),
+  ];
+  await leader.call(Auth.RoleGrantPermission, { name: "owner", perm: { key } }, ROOT);
+  await leader.call(Auth.RoleRevokePermission, { role: "owner", ...OWN }, ROOT);
+  await sleep(50);
+  call.write({ createRequest: { ...OWN, ...PROXIED, startRevision: 1 } });
   await put(leader, "new");
-  assert.deepEqual(
-    watches.map(({ seen }) => seen()),
-    [[DENIED], [DENIED], ["new"]],
-  );
+  await sleep(50);
+  const compacted = call.answers.filter((each) => each.canceled && each.compactRevision > 0);
+  assert.deepEqual(compacted.map(({ watchId }) => Number(watchId)).toSorted(), [0, 1, 2]);
+  assert.ok(call.answers.every(({ events }) => events.length === 0));
+  for (const other of direct) {
+    assert.partialDeepStrictEqual(other.call.answers.at(-1), {
+      canceled: true,
+      compactRevision: 0,
+    });
+  }
 });
 
 serverTest("a new password ends the watches of tokens only", async ({ leader, enableAuth }) => {
@@ -151,6 +200,26 @@ testWith({ tokens: EXPIRING })("an expired token ends no watch, and protects non
   await put(leader, "new");
   assert.deepEqual(seen(), ["old", DENIED]);
 });
+
+testWith({ tokens: EXPIRING })(
+  "a new watch with an expired token renews a shared stream",
+  async (it) => {
+    const { leader, enableAuth, sleep } = it;
+    isExpired = false;
+    await enableAuth();
+    const who = { ...(await logIn(leader, "owner")), metadata: GO };
+    const { call } = watch(leader, who, { key, ...PROXIED });
+    await sleep(50);
+    isExpired = true;
+    call.write({ createRequest: { ...OWN, ...PROXIED } });
+    await sleep(50);
+    const ends = call.answers.filter(({ canceled }) => canceled);
+    assert.deepEqual(
+      ends.map(({ compactRevision }) => compactRevision > 0),
+      [true, true],
+    );
+  },
+);
 
 testWith({ size: 3, flags: ["--snapshot-count=5", "--snapshot-catchup-entries=1"] })(
   "a snapshot ends the watches of a lost role, and of a user who was deleted and added again",
@@ -188,6 +257,38 @@ testWith({ hasShortSlices: true })(
     await sleep(1000);
     assert.equal(new Set(seen()).size, 1000);
     assert.ok(seen().every((line) => line.endsWith("permission denied")));
+  },
+);
+
+testWith({ hasShortSlices: true })(
+  "a permission that is withdrawn during a sweep ends the watches that the sweep has passed",
+  async ({ leader, enableAuth, sleep }) => {
+    await enableAuth();
+    const idle = watch(leader, READER, { key: bytes("own/2") });
+    const busy = watch(leader, READER);
+    const last = watch(leader, OWNER, { key: bytes("own/3") });
+    for (let i = 1; i < 3000; i++) busy.call.write({ createRequest: { key: bytes("own/2") } });
+    await leader.call(Auth.RoleDelete, { role: "owner" }, ROOT);
+    await leader.call(Auth.RoleDelete, { role: "reader" }, ROOT);
+    assert.deepEqual([idle.seen(), last.seen()], [[], []], "the sweep is between these two");
+    await sleep(2000);
+    assert.deepEqual([idle.seen(), last.seen()], [[DENIED], [DENIED]]);
+    assert.equal(leader.api.hub.counters.watchers, 0);
+  },
+);
+
+testWith({ hasShortSlices: true })(
+  "a change during the sweep of a stream keeps later writes from its checked watches",
+  async ({ leader, enableAuth, sleep }) => {
+    await enableAuth();
+    const { call, seen } = watch(leader, OWNER);
+    const other = { key: bytes("own/2") };
+    for (let i = 1; i < 3000; i++) call.write({ createRequest: other });
+    await leader.call(Auth.RoleGrantPermission, { name: "owner", perm: other }, ROOT);
+    await leader.call(Auth.RoleRevokePermission, { role: "owner", ...OWN }, ROOT);
+    await sleep(2000);
+    await put(leader, "new");
+    assert.deepEqual(seen(), [DENIED]);
   },
 );
 

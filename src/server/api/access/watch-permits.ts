@@ -10,13 +10,22 @@ import type { Authorizer } from "./authorizer.ts";
 const CHECK_COST = 500;
 const CANCEL_COST = 5000;
 
-/** Why a watch must end. A revoked token ends all watches of its stream. */
-type Withdrawal = "permissionDenied" | "invalidAuthToken";
+/**
+ * Why a watch must end. After the last two a login may help: the token is revoked, or the watch
+ * began before authentication was turned on.
+ */
+export type Withdrawal = "permissionDenied" | "invalidAuthToken" | "userEmpty";
 
 /** A stream of watches, with its client. */
 export interface PermitHolder {
   readonly caller: Caller;
   readonly stream: WatchStream;
+  /**
+   * Whether the stream may carry the watches of several users, under the token of the first. Then
+   * one withdrawal, or a new watch with a token that is too old, ends all its present and later
+   * watches, so that the client opens a new stream.
+   */
+  isShared?(): boolean;
   /** Must cancel the watch, and tell the client why. */
   withdraw(watcher: Watcher, reason: Withdrawal): void;
 }
@@ -25,7 +34,10 @@ export interface PermitHolder {
 export interface WatchPermit {
   /** Why the caller may not begin to watch the range; undefined if it may. */
   refusal(key: Uint8Array, rangeEnd: Uint8Array): Failure | undefined;
-  /** Call this before sending events. If it returns false, the watch has just been withdrawn. */
+  /**
+   * Call this for a new watch of a shared stream, and before sending events. If it returns false,
+   * the watch has just been withdrawn.
+   */
   confirm(watcher: Watcher): boolean;
   close(): void;
 }
@@ -43,6 +55,8 @@ export class WatchPermits {
   readonly #authorizer: Authorizer;
   readonly #permits = new Set<Permit>();
   #isSweeping = false;
+  /** Whether something has changed since the present round of the sweep began. */
+  #isDue = false;
 
   constructor(member: Member, authorizer: Authorizer) {
     this.#member = member;
@@ -52,12 +66,16 @@ export class WatchPermits {
 
   open(holder: PermitHolder): WatchPermit {
     const { auth } = this.#member.state;
-    const permit = new Permit(auth, this.#authorizer, holder, () => this.#permits.delete(permit));
+    const permit: Permit = new Permit(auth, this.#authorizer, holder, {
+      sweepSoon: () => this.#sweepSoon(),
+      close: () => this.#permits.delete(permit),
+    });
     this.#permits.add(permit);
     return permit;
   }
 
   #sweepSoon(): void {
+    this.#isDue = true;
     if (this.#isSweeping || this.#permits.size === 0) return;
     this.#isSweeping = true;
     this.#member.runSoon(() => this.#sweep());
@@ -65,19 +83,23 @@ export class WatchPermits {
 
   /** All changes that come during one round share the next round. */
   *#sweep(): Slices<void> {
-    const { auth } = this.#member.state;
     const budget = new SliceBudget();
-    let generation: number;
-    do {
-      generation = auth.generation;
+    while (this.#isDue) {
+      this.#isDue = false;
       for (const permit of this.#permits) yield* permit.confirmAll(budget);
-    } while (generation !== auth.generation);
+    }
     this.#isSweeping = false;
   }
 }
 
+interface Sweeper {
+  readonly sweepSoon: () => void;
+  readonly close: () => void;
+}
+
 class Permit implements WatchPermit {
   readonly close: () => void;
+  readonly #sweepSoon: () => void;
   readonly #auth: AuthStore;
   readonly #authorizer: Authorizer;
   readonly #holder: PermitHolder;
@@ -85,11 +107,16 @@ class Permit implements WatchPermit {
   #user = "";
   /** The hash of the password with which that user got the token; undefined without a token. */
   #passwordHash: Uint8Array | undefined;
+  /** Whether that watch was made while authentication was off, when no client can get a token. */
+  #predatesAuth = false;
+  /** Why all watches of a shared stream must end. Once set, it stays. */
+  #revocation: Withdrawal | undefined;
   /** All watches of the stream are allowed at this generation of the users and roles. */
   #confirmedAt: number;
 
-  constructor(auth: AuthStore, authorizer: Authorizer, holder: PermitHolder, close: () => void) {
-    this.close = close;
+  constructor(auth: AuthStore, authorizer: Authorizer, holder: PermitHolder, sweeper: Sweeper) {
+    this.close = sweeper.close;
+    this.#sweepSoon = sweeper.sweepSoon;
     this.#auth = auth;
     this.#authorizer = authorizer;
     this.#holder = holder;
@@ -97,6 +124,36 @@ class Permit implements WatchPermit {
   }
 
   refusal(key: Uint8Array, rangeEnd: Uint8Array): Failure | undefined {
+    const failure = this.#adopt(key, rangeEnd);
+    const isStale = failure === fail("invalidAuthToken") || failure === fail("authOldRevision");
+    if (isStale) this.#revokeIfShared("invalidAuthToken");
+    // etcd's grpc-proxy passes no refusal on. So the watch begins, and `confirm` withdraws it.
+    return this.#revocation === undefined ? failure : undefined;
+  }
+
+  confirm(watcher: Watcher): boolean {
+    const isCurrent = this.#confirmedAt === this.#auth.generation;
+    const denial = this.#revocation ?? (isCurrent ? undefined : this.#denialOf(watcher));
+    if (denial === undefined) return true;
+    this.#revokeIfShared(denial);
+    this.#holder.withdraw(watcher, denial);
+    return false;
+  }
+
+  *confirmAll(budget: SliceBudget): Slices<void> {
+    const { generation } = this.#auth;
+    const isCurrent = this.#confirmedAt === generation && this.#revocation === undefined;
+    for (const watcher of isCurrent ? [] : this.#holder.stream.watchers()) {
+      budget.spend(this.confirm(watcher) ? CHECK_COST : CANCEL_COST);
+      if (budget.isSpent()) yield;
+    }
+    this.#confirmedAt = generation;
+    budget.spend(CHECK_COST);
+    if (budget.isSpent()) yield;
+  }
+
+  /** Makes the caller's present user that of the stream, unless the user may not read the range. */
+  #adopt(key: Uint8Array, rangeEnd: Uint8Array): Failure | undefined {
     const { caller } = this.#holder;
     const identity = this.#authorizer.identify(caller);
     if (identity === undefined) return fail("invalidAuthToken");
@@ -104,26 +161,15 @@ class Permit implements WatchPermit {
     if (denial !== undefined) return fail(denial);
     const usesToken = this.#auth.isEnabled && caller.token !== undefined;
     this.#user = identity.user;
+    this.#predatesAuth = !this.#auth.isEnabled;
     this.#passwordHash = usesToken ? this.#auth.users.get(identity.user)?.password : undefined;
     return undefined;
   }
 
-  confirm(watcher: Watcher): boolean {
-    if (this.#confirmedAt === this.#auth.generation) return true;
-    const denial = this.#denialOf(watcher);
-    if (denial !== undefined) this.#holder.withdraw(watcher, denial);
-    return denial === undefined;
-  }
-
-  *confirmAll(budget: SliceBudget): Slices<void> {
-    const { generation } = this.#auth;
-    for (const watcher of this.#holder.stream.watchers()) {
-      budget.spend(this.confirm(watcher) ? CHECK_COST : CANCEL_COST);
-      if (budget.isSpent()) yield;
-    }
-    this.#confirmedAt = generation;
-    budget.spend(CHECK_COST);
-    if (budget.isSpent()) yield;
+  #revokeIfShared(reason: Withdrawal): void {
+    if (this.#revocation !== undefined || this.#holder.isShared?.() !== true) return;
+    this.#revocation = reason;
+    this.#sweepSoon();
   }
 
   #denialOf({ range }: Watcher): Withdrawal | undefined {
@@ -134,7 +180,7 @@ class Permit implements WatchPermit {
       range.kind === "key"
         ? rights.refusalToRead(keyToBytes(range.key), EMPTY_BYTES)
         : rights.refusalToRead(range.from, range.to ?? FROM_KEY);
-    if (refusal !== undefined) return "permissionDenied";
+    if (refusal !== undefined) return this.#predatesAuth ? "userEmpty" : "permissionDenied";
     // The name may belong to a new user, or the password may have leaked.
     const hash = this.#passwordHash;
     return hash === undefined || auth.signsIn(this.#user, hash) ? undefined : "invalidAuthToken";

@@ -18,7 +18,7 @@ import type {
   WatchSink,
   WatchStream,
 } from "../../../storage/mvcc/index.ts";
-import type { WatchPermit } from "../access/watch-permits.ts";
+import type { WatchPermit, Withdrawal } from "../access/watch-permits.ts";
 import type { WatchAccount } from "../shares/watch-accounts.ts";
 import { watchSpan } from "../stats/spans.ts";
 import type { WatchService } from "./watch.ts";
@@ -50,6 +50,11 @@ export class WatchCall implements WatchSink {
   readonly #periodMs: number;
   /** The ids of withdrawn watches, until the client cancels them too. */
   #withdrawn: Set<bigint> | undefined;
+  /**
+   * False once it is certain that the client is not etcd's grpc-proxy, which asks for previous
+   * values and progress notices in each watch.
+   */
+  #mayBeProxy: boolean;
   /** An upper bound for the bytes of replies that the client has not read. */
   #unreadBytes = 0;
   #noticeAtMs: number | undefined;
@@ -62,11 +67,12 @@ export class WatchCall implements WatchSink {
     this.#account = account;
     this.#hub = service.ports.hub;
     this.#stream = this.#hub.open(this);
+    this.#mayBeProxy = hasMetadataOfProxy(call);
     this.#permit = service.ports.permits.open({
       caller: call.caller,
       stream: this.#stream,
-      withdraw: (watcher, reason) =>
-        reason === "invalidAuthToken" ? this.#endForLogin() : this.#withdraw(watcher, fail(reason)),
+      isShared: () => this.#mayBeProxy,
+      withdraw: (watcher, reason) => this.#withdraw(watcher, reason),
     });
     this.#periodMs = service.progressPeriodMs();
     // `onHalfClose` stays unset: watches go on after the client has sent its last request.
@@ -134,6 +140,7 @@ export class WatchCall implements WatchSink {
 
   #create(asked: WatchCreateRequest): void {
     const request = asked.key.length === 0 ? { ...asked, key: FIRST_KEY } : asked;
+    this.#mayBeProxy &&= request.prevKv && request.progressNotify;
     const failure = this.#refuse(request);
     if (failure !== undefined) return this.#replyRefused(failure);
     const made = this.#stream.create(request);
@@ -144,6 +151,7 @@ export class WatchCall implements WatchSink {
     // As in etcd, this header has the store's revision even if older events follow. Clients learn
     // from it how far they must catch up, and whether the cluster has gone back.
     this.#reply(this.#hub.revision, { watchId: made.id, created: true });
+    this.#permit.confirm(made);
   }
 
   #cancel(watchId: bigint): void {
@@ -158,22 +166,27 @@ export class WatchCall implements WatchSink {
   /**
    * Ends a watch that is forbidden by now. The response is sent even if the buffer is full: it is
    * smaller than the watcher that it frees. As after a compaction, its header has no revision.
+   *
+   * etcd's grpc-proxy tells its clients of no other end of a watch than a compaction, and would
+   * resume with the old token. So it is told of a compaction, after which clients read again.
    */
-  #withdraw(watcher: Watcher, failure: Failure): void {
+  #withdraw(watcher: Watcher, reason: Withdrawal): void {
+    if (reason !== "permissionDenied" && !this.#mayBeProxy) return this.#endForLogin(fail(reason));
     this.#stream.end(watcher);
     (this.#withdrawn ??= new Set()).add(watcher.id);
     this.#endSpan(watcher.id);
-    const cancelReason = textToBytes(reasonOf(failure));
-    this.#sendControl(0, { watchId: watcher.id, canceled: true, cancelReason });
+    const cancelReason = textToBytes(reasonOf(fail(reason)));
+    const compactRevision = this.#mayBeProxy ? this.#hub.revision : 0;
+    this.#sendControl(0, { watchId: watcher.id, canceled: true, compactRevision, cancelReason });
   }
 
   /**
-   * Ends the call, because its token is revoked. Only with this code does etcd's Go client log in
-   * again: it then resumes its watches, or reports that its password is wrong.
+   * Ends the call, because it needs a new token. Only with this code does etcd's Go client log in
+   * again: it then resumes its watches, or reports why it cannot.
    */
-  #endForLogin(): void {
+  #endForLogin(failure: Failure): void {
     this.#stream.close();
-    this.#call.end({ ...fail("invalidAuthToken"), code: CODE.unavailable });
+    this.#call.end({ ...failure, code: CODE.unavailable });
   }
 
   #endSpan(watchId: bigint): void {
@@ -239,6 +252,17 @@ export class WatchCall implements WatchSink {
     parts.splice(head.indexOf(FRAGMENT_FIELD), 1);
     return this.#sendParts(parts, bytes - FRAGMENT_FIELD.length);
   }
+}
+
+/**
+ * etcd's grpc-proxy, 3.5 to 3.7, uses the Go client without the interceptor that logs in and sends
+ * the version of the API. It does not ask for a leader.
+ */
+function hasMetadataOfProxy({ metadata }: ServerCall): boolean {
+  if (metadata.get("user-agent")?.includes("grpc-go/") !== true) return false;
+  return (
+    metadata.get("client-api-version") === undefined && metadata.get("hasleader") === undefined
+  );
 }
 
 function reasonOf({ code, message }: Failure): string {
