@@ -45,6 +45,7 @@ export const SAMPLES: readonly string[] = [
   "default-route",
   "guide",
   "pages",
+  "names",
   "applications --only guide",
   "rollout --no-java --only ^(a.change|one.check)",
   "traces",

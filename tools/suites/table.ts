@@ -113,6 +113,13 @@ export const SUITES: Groups = {
     ["http", "discovery/http/main.ts", 2, "etcd, curl, openssl", "/v1/, also with random requests"],
     ["generated", "discovery/http/generated.ts", 1, "pip", "a generated client calls /v1/"],
     ["pages", "discovery/http/pages.ts", 1, "chromium", "what web pages can do to a member"],
+    [
+      "names",
+      "discovery/http/names.ts",
+      1,
+      "nginx, haproxy, Go",
+      "programs under a Service's name",
+    ],
     ["events", "discovery/http/kills.ts", 3, "etcd, chromium", "streams of /v1/ through 50 kills"],
     [
       "console",
