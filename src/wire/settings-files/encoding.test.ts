@@ -34,6 +34,7 @@ test("a wrong encoding is noticed where the bytes show it", () => {
   assert.throws(() => read({ encoding: "ansi" }, "A=1"), /"ansi" is unknown/);
   assert.throws(() => read({ encoding: "gbk" }, bytesOf("A=\xc9")), /line 1, .* not in GBK/);
   assert.match(read({ encoding: "gbk" }, "A=上海").join(), /also valid UTF-8/);
+  assert.match(read({ encoding: "latin1" }, "A=\x1b[1mGröße").join(), /also valid UTF-8/);
   assert.deepEqual(read({ encoding: "gbk" }, "\uFEFFA=上海"), ["A=上海"]);
 });
 

@@ -72,8 +72,9 @@ export function transcode(bytes: Uint8Array, encoding: string, findings: Finding
   if (hasByteOrderMark(bytes)) return bytes;
   const asUtf8 = bytesToAnyText(bytes);
   const text = decodeAs(encoding, bytes);
-  // NUL shows UTF-16 and ESC shows ISO-2022-JP, whose other bytes may all be ASCII.
-  const mayBeUtf8 = asUtf8.isWellFormed() && !asUtf8.includes("\0") && !asUtf8.includes("\x1b");
+  // NUL shows UTF-16. Every file in ISO-2022-JP is valid UTF-8, since it has only ASCII's bytes.
+  const mayBeUtf8 =
+    asUtf8.isWellFormed() && !asUtf8.includes("\0") && standardName(encoding) !== "iso-2022-jp";
   if (text !== asUtf8 && mayBeUtf8)
     findings.difference("the file is also valid UTF-8, with other letters: leave out --encoding");
   return textToBytes(text);
