@@ -94,6 +94,7 @@ test("SSL_CERT_FILE and SSL_CERT_DIR replace the authorities of the system", () 
     readSystemAuthorities({ SSL_CERT_FILE: none, SSL_CERT_DIR: none, ...env }).has(ca);
   assert.ok(!trusts({}));
   assert.ok(trusts({ SSL_CERT_FILE: caFile }));
+  assert.ok(!trusts({ SSL_CERT_FILE: "/dev/zero" }), "an endless file is passed over");
   assert.ok(trusts({ NODE_EXTRA_CA_CERTS: caFile }));
   assert.ok(trusts({ SSL_CERT_DIR: `${none}:${folder}` }));
 });

@@ -1,5 +1,6 @@
-import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { existsSync, readdirSync, readlinkSync } from "node:fs";
 import { delimiter, join } from "node:path";
+import { readFileNow } from "../../common/files/index.ts";
 import { system } from "../../common/system/index.ts";
 import { lazyRoots, type Roots } from "../x509/index.ts";
 import { tls } from "./late-modules.ts";
@@ -42,7 +43,7 @@ export function readSystemAuthorities(env: NodeJS.ProcessEnv): Roots {
   return lazyRoots([...texts, ...read(extra)]);
 }
 
-const read = (file: string): string[] => attempt(() => readFileSync(file, "latin1"));
+const read = (file: string): string[] => attempt(() => readFileNow(file).toString("latin1"));
 
 function readPlaces(bundles: readonly string[], folders: readonly string[]): string[] {
   const files = [...bundles.filter(existsSync).slice(0, 1), ...folders.flatMap(filesIn)];
