@@ -82,6 +82,29 @@ test("an edited property goes into the key that sets it, also if the format is g
   assert.equal(await output("get s/ --prefix"), "s/db.pool\n5\ns/db/host\nb\ns/db/port\n2\n");
 });
 
+test("a key of the property's own name comes before another key that sets it", async () => {
+  for (const value of ["1", "2", ""])
+    for (const flags of ["--force", "--prune"]) {
+      await said("put u/db/port 1");
+      await said("put u/db.port 0");
+      await importOf("u/", `db.port=${value}`, flags);
+      const other = flags === "--force" ? "u/db/port\n1\n" : "";
+      assert.equal(await output("get u/ --prefix"), `u/db.port\n${value}\n${other}`);
+    }
+});
+
+test("a property is not written into a key that marks a folder", async () => {
+  assert.equal((await runCtl([...access, "put", "v/cache/", ""])).status, 0);
+  await importOf("v/", "cache=on");
+  assert.equal(await output("get v/ --prefix"), "v/cache\non\nv/cache/\n\n");
+});
+
+test("a name of MicroProfile and its variable are one setting", async () => {
+  await importOf("w/", "stock/mp-rest/url=a");
+  const error = await refused("import - --prefix=w/ --format=env", "STOCK_MP_REST_URL=b");
+  assert.match(error, /would stay: "w\/stock\/mp-rest\/url"/);
+});
+
 test("a property stays out of a stored key in which it would mean something else", async () => {
   await said("import - --prefix=t/", 'db: {rule: x}\npaths: {"[/a/**]": staff}');
   // In a nested key, this text would be a list.

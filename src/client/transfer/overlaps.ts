@@ -100,7 +100,7 @@ function marksOf(key: string): { claims: string[]; yieldsTo: string[] } {
   if (key.endsWith("/")) return { claims: [], yieldsTo: [] };
   const name = propertyName(key);
   const relaxed = relaxedName(name);
-  const names = [`property ${relaxed}`, `variable ${name.replaceAll(/[.-]/g, "_").toUpperCase()}`];
+  const names = [`property ${relaxed}`, `variable ${name.replaceAll(/[./-]/g, "_").toUpperCase()}`];
   const [listName, index] = relaxed.split(/\[(\d*)\]/, 2);
   if (index === undefined) return { claims: [...names, `items ${listName}`], yieldsTo: names };
   const claims = [

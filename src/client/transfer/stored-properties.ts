@@ -17,7 +17,8 @@ import { isBeyondProperties, readStored } from "./overlaps.ts";
 
 /**
  * The import of a `.properties` file, with each property in the stored key that already sets it.
- * Any other property becomes a key of its own name. Rejects as `findOverlaps` does.
+ * Any other property gets the key of its own name, and so does one for which both keys exist.
+ * Rejects as `findOverlaps` does.
  */
 export async function intoStoredKeys(read: Read, query: ImportQuery): Promise<ImportQuery> {
   const { folder, entries } = query;
@@ -27,8 +28,32 @@ export async function intoStoredKeys(read: Read, query: ImportQuery): Promise<Im
   const filled = entries.filter(({ value }) => value.length > 0);
   const own = new Set(filled.map(({ name }) => bytesToAnyText(name)));
   const isRelated = (key: string): boolean => !own.has(key) && settings.has(settingOf(key));
-  const stored = await readStored(read, folder, isRelated);
+  const related = (await readStored(read, folder, isRelated)).filter((one) => !isMarker(one));
+  const stored = await withoutDoubles(read, query, related);
   return stored.length === 0 ? query : { ...query, entries: placeProperties(entries, stored) };
+}
+
+/** An empty key such as `db/` only marks a folder, and sets no property. */
+function isMarker({ name, value }: Entry): boolean {
+  return value.length === 0 && `/${bytesToAnyText(name)}`.endsWith("/");
+}
+
+/** Leaves out `db/port` if the folder has `db.port` too, which is the key that the file names. */
+async function withoutDoubles(
+  read: Read,
+  { folder, entries }: ImportQuery,
+  stored: readonly Entry[],
+): Promise<readonly Entry[]> {
+  const inFile = new Set(entries.map(({ name }) => bytesToAnyText(name)));
+  const otherNamesOf = (entry: Entry): string[] =>
+    (propertiesIn([entry]) ?? [])
+      .map(({ name }) => name)
+      .filter((name) => inFile.has(name) && name !== bytesToAnyText(entry.name));
+  const otherNames = new Set(stored.flatMap(otherNamesOf));
+  if (otherNames.size === 0) return stored;
+  const doubles = await readStored(read, folder, (key) => otherNames.has(key));
+  const doubled = new Set(doubles.map(({ name }) => bytesToAnyText(name)));
+  return stored.filter((entry) => !otherNamesOf(entry).some((name) => doubled.has(name)));
 }
 
 /**
