@@ -216,6 +216,18 @@ claim("a comment in a script takes the filter that its error names", [
   ["#!/bin/sh\nsleep 1 # {{ keys.urls | line }}", `#!/bin/sh\nsleep 1 # ${KEYS.urls}`],
 ]);
 
+claim("a line of a script that is a comment only in some branch is quoted for both", [
+  ["#!/bin/sh\n{% if keys.gone %}# {% endif %}ls {{ keys.urls | line }}", /line \| shell/],
+  ["#!/bin/sh\n{% if keys.gone %}#{% else %}ls {{ keys.urls | line }}{% endif %}", /line \| shell/],
+  ["#!/bin/sh\n{% if keys.gone %}#\n{%- endif -%}\nls {{ keys.urls | line }}", /line \| shell/],
+  ["#!/bin/sh\n{% if keys.gone %}# {% endif %}ls {{ keys.urls | shell }}", /line \| shell/],
+  [
+    "#!/bin/sh\n{% if keys.gone %}# {% endif %}ls {{ keys.urls | line | shell }}",
+    `#!/bin/sh\nls '${KEYS.urls}'`,
+  ],
+  ["#!/bin/sh\n{% if keys.one %}# {{ keys.urls | line }}{% endif %}", `#!/bin/sh\n# ${KEYS.urls}`],
+]);
+
 claim("the error for a quoting filter within quotes says how to mend it", [
   ['password: "{{ keys.word | json }}"', /remove the quotes around it/],
 ]);

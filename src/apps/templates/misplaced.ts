@@ -18,6 +18,7 @@ export function* misplacedIn(all: readonly Surrounding[]): Generator<Mistake> {
 }
 
 function problemOf({
+  part,
   value,
   before,
   open,
@@ -28,7 +29,12 @@ function problemOf({
   const isJson = filter === "json" || filter === "yaml";
   // This is JSON as one word of a shell, which `places.ts` keeps whole.
   if (isJson && open === "'" && isInScript) return undefined;
-  if (isInScript && hereDocument === undefined && NOT_FOR_SHELL.test(filter)) {
+  const isCode = isInScript && hereDocument === undefined;
+  if (open === "#" && filter === "shell" && value.filters.at(-2)?.name === "line") return undefined;
+  const isQuoting = filter === "shell" || NOT_FOR_SHELL.test(filter);
+  if (isCode && open === "#" && isQuoting && !followsHash(part))
+    return "a branch may decide whether this is a comment or a command: end with | line | shell";
+  if (isCode && NOT_FOR_SHELL.test(filter)) {
     if (open === "#") return filter === "line" ? undefined : `in a comment use line, not ${filter}`;
     return `${filter} does not quote for a shell: end with | shell`;
   }
@@ -40,4 +46,10 @@ function problemOf({
   if (open !== "") return `${filter} writes its own quotes: remove the quotes around it`;
   if (!isJson || !VARIABLE.test(before)) return undefined;
   return `readers of .env files do not decode the escapes of ${filter}: use env`;
+}
+
+/** Whether no tag is between a `#` and the value. One is in `{% if a %}#{% endif %}ls {{ x }}`. */
+function followsHash({ token: { input, begin } }: Surrounding["part"]): boolean {
+  const line = input.slice(input.lastIndexOf("\n", begin) + 1, begin);
+  return line.lastIndexOf("#") > line.lastIndexOf("%}");
 }

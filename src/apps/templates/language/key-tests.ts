@@ -29,12 +29,12 @@ interface Uses {
 
 /** Adds to `keyTests` each variable of a condition that is used where its existence leads. */
 export function findKeyTests(tag: IfTag | UnlessTag): void {
-  let later = usedIn(tag.elseTemplates ?? []);
+  const later = usedIn(tag.elseTemplates ?? []);
   for (const branch of tag.branches.toReversed()) {
     const uses = { ifTrue: usedIn(branch.templates), ifFalse: later };
     const isNegated = tag instanceof UnlessTag && branch === tag.branches[0];
     markCondition(branch.value, isNegated ? negated(uses) : uses);
-    later = later.union(uses.ifTrue);
+    for (const name of uses.ifTrue) later.add(name);
   }
 }
 
