@@ -35,6 +35,10 @@ export async function checkPasswords(server: ApiServer): Promise<void> {
       old: { roles, keepPassword: true },
     });
   }
+  const names = (await release.workloads()).map(({ metadata }) => metadata.name);
+  await release.finishJob(names.find((name) => name.includes("-apply-"))!);
+  // A password that the user has from here on was set by hand.
+  assert.deepEqual(await usersAfter({ job: {} }), { root: { keepPassword: true }, job: { roles } });
   say("the chart removes only the passwords that it has set");
 }
 

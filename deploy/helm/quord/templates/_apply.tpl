@@ -17,14 +17,19 @@ helm-chart
 {{- end }}
 
 {{/*
-Not empty if the last Job was to set or to remove the password of a user. That password is the
-chart's, and goes with its secret. Takes (list $ USER).
+Not empty if the last Job was to set the password of a user, or has yet to remove it. That password
+is the chart's, and goes with its secret. Takes (list $ USER).
 */}}
 {{- define "quord.hasSetPassword" -}}
 {{- $ := first . -}}
 {{- $applied := lookup "v1" "ConfigMap" $.Release.Namespace (print (include "quord.name" $) "-apply") -}}
 {{- $user := dig "data" "access.json" "{}" $applied | fromJson | dig "users" (last .) dict -}}
-{{- if or $user.passwordFile (not (dig "keepPassword" true $user)) }}true{{ end -}}
+{{- if $user.passwordFile }}true
+{{- else if not (dig "keepPassword" true $user) -}}
+{{- with lookup "batch/v1" "Job" $.Release.Namespace (index $applied.metadata.annotations "quord/job") -}}
+{{- if not (dig "status" "succeeded" 0 .) }}true{{ end -}}
+{{- end -}}
+{{- end -}}
 {{- end }}
 
 {{/* The Job's pod. Takes (list $ SECRETS), where SECRETS names each holder's secret with a password. */}}

@@ -48,10 +48,16 @@ data:
 {{- end }}
 
 {{- if and $file .Values.replicas }}
+{{- $pod := include "quord.applyPod" (list . $passwordSecrets) }}
+{{- $run := list .Release.Revision .Values $pod | toJson | sha256sum | trunc 8 }}
+{{- $job := print (trunc 48 $name) "-apply-" $run }}
 ---
 apiVersion: v1
 kind: ConfigMap
-metadata: {{- include "quord.metadata" (list . "apply" "-apply") | nindent 2 }}
+metadata:
+  {{- include "quord.metadata" (list . "apply" "-apply") | nindent 2 }}
+  annotations:
+    quord/job: {{ $job }}
 data:
   access.json: | {{- toPrettyJson $file | nindent 4 }}
 ---
@@ -60,12 +66,10 @@ A Job cannot change, so each revision has its own; under `helm template` the rev
 It is no hook: `helm install --wait` runs hooks when all pods are ready, and the console is not
 ready before the cluster has users.
 */}}
-{{- $pod := include "quord.applyPod" (list . $passwordSecrets) }}
-{{- $run := list .Release.Revision .Values $pod | toJson | sha256sum | trunc 8 }}
 {{- $metadata := include "quord.metadata" (list . "apply" "") | fromYaml }}
 apiVersion: batch/v1
 kind: Job
-metadata: {{- set $metadata "name" (print (trunc 48 $name) "-apply-" $run) | toYaml | nindent 2 }}
+metadata: {{- set $metadata "name" $job | toYaml | nindent 2 }}
 spec:
   # The members may need hours, as for a large restore.
   backoffLimit: 100
