@@ -38,6 +38,7 @@ export async function checkFounding(server: ApiServer): Promise<void> {
 
 export async function checkRefusedInstall(server: ApiServer): Promise<void> {
   const release = await Release.prepare(server, "refused");
+  release.driver = "configmap";
   refuse(release);
   assert.ok(await foundsAfterUpgrade(release));
   await release.deleteWorkload("jobs", (await jobsOf(release))[0]!);
@@ -62,6 +63,11 @@ const FOUNDING_IS_DUE: Readonly<Record<string, Story>> = {
   },
   "timed-out": (release) => timeOut(release),
   "without-hooks": (release) => release.apply({}, CHART, "--no-hooks"),
+  "refused-without-hooks": (release) => refuse(release, "--no-hooks"),
+  "hook-of-correction": (release) => {
+    release.apply({});
+    refuseHook(release);
+  },
   "refused-correction": (release) => {
     release.apply({});
     refuse(release);
@@ -94,6 +100,9 @@ export async function checkFailedTries(server: ApiServer): Promise<void> {
   const late = await Release.prepare(server, "late");
   timeOut(late);
   await late.finishJob((await jobsOf(late))[0]!);
+  // An upgrade to a wrong image fails too, and deletes the Job. Its correction is not refused.
+  timeOut(late);
+  assert.deepEqual(await jobsOf(late), []);
   assert.ok(!(await foundsAfterUpgrade(late)));
   say("a cluster that has answered after helm gave up is not founded again");
 

@@ -28,11 +28,17 @@ export function needHelm(): string {
 /**
  * Runs helm and returns its output; `values` is its standard input. Throws with helm's message if
  * it fails. helm has an empty home, so the only cluster that it knows is that of `kubeconfig`.
+ * `driver` is the kind of object in which helm keeps its records.
  */
-export function helm(words: readonly string[], values?: object, kubeconfig = "/dev/null"): string {
+export function helm(
+  words: readonly string[],
+  values?: object,
+  kubeconfig = "/dev/null",
+  driver = "secret",
+): string {
   return execFileSync(needHelm(), values ? [...words, "--values=-"] : words, {
     input: JSON.stringify(values),
-    env: { HOME, KUBECONFIG: kubeconfig, GOGC: process.env["GOGC"] },
+    env: { HOME, KUBECONFIG: kubeconfig, HELM_DRIVER: driver, GOGC: process.env["GOGC"] },
     encoding: "utf8",
     stdio: "pipe",
     timeout: 120_000,

@@ -24,6 +24,8 @@ interface Workload extends Named {
 type Data = Readonly<Record<string, string>>;
 
 export class Release {
+  /** With `configmap`, the chart finds no record of helm, as it may under Flux. */
+  driver: "secret" | "configmap" = "secret";
   readonly #server: ApiServer;
   readonly #namespace: string;
   readonly #name: string;
@@ -53,17 +55,17 @@ export class Release {
     const words = ["upgrade", "--install", this.#name, chart, `--namespace=${this.#namespace}`];
     // The server checks each field in any case. helm's own check would double the CPU time.
     words.push(...flags.split(" "), "--disable-openapi-validation");
-    return helm(words, values, this.#server.kubeconfig);
+    return helm(words, values, this.#server.kubeconfig, this.driver);
   }
 
   uninstall(): void {
     const words = ["uninstall", this.#name, `--namespace=${this.#namespace}`];
-    helm(words, undefined, this.#server.kubeconfig);
+    helm(words, undefined, this.#server.kubeconfig, this.driver);
   }
 
   rollBack(revision: number): void {
     const words = ["rollback", this.#name, `${revision}`, `--namespace=${this.#namespace}`];
-    helm(words, undefined, this.#server.kubeconfig);
+    helm(words, undefined, this.#server.kubeconfig, this.driver);
   }
 
   async services(): Promise<string[]> {

@@ -63,6 +63,7 @@ Founding is due from the installation until a cluster has answered.
 {{- $installedAt := last . }}
 {{- $name := include "quord.name" $ }}
 {{- $service := lookup "v1" "Service" $.Release.Namespace (print $name "-founding") }}
+{{- $marker := lookup "v1" "ConfigMap" $.Release.Namespace (print $name "-founding") }}
 {{- $previous := sub $.Release.Revision 1 }}
 
 {{- $hasAnswered := false }}
@@ -75,21 +76,16 @@ Founding is due from the installation until a cluster has answered.
 {{- end }}
 
 {{- /* Whether a failure of Helm can explain that the Job or the Service is missing. */}}
-{{- $mayBeUnfinished := true }}
-{{- if $service }}
-{{- $revision := dig "metadata" "annotations" "quord/revision" $previous $service }}
-{{- $mayBeUnfinished = not (has (include "quord.helmStatus" (list $ $revision)) (list "deployed" "superseded")) }}
-{{- else if $waitingRevisions }}
-{{- $mayBeUnfinished = eq (include "quord.helmStatus" (list $ $previous)) "failed" }}
-{{- else }}
-{{- range untilStep 1 (max $.Release.Revision 2 | int) 1 }}
-{{- if ne (include "quord.helmStatus" (list $ .)) "failed" }}{{ $mayBeUnfinished = false }}{{ break }}{{ end }}
-{{- end }}
+{{- $mayBeUnfinished := $marker }}
+{{- if eq $previous 1 }}
+{{- /* An installation that has skipped the hooks leaves no marker. */}}
+{{- $record := lookup "v1" "Secret" $.Release.Namespace (print "sh.helm.release.v1." $.Release.Name ".v1") }}
+{{- $mayBeUnfinished = or $marker (eq (dig "metadata" "labels" "status" "" $record) "failed") }}
 {{- end }}
 {{- $hasMembers := lookup "apps/v1" "StatefulSet" $.Release.Namespace $name | dig "spec" "replicas" 0 }}
 
 {{- if $hasAnswered }}over
-{{- else if and $service $waitingRevisions }}due
+{{- else if and (or $service $marker) $waitingRevisions }}due
 {{- /* The hook was skipped. A Job that a rollback has made again is of an earlier revision. */}}
 {{- else if has (toString $previous) $waitingRevisions }}due
 {{- /* Without members there is no Job. */}}
@@ -100,4 +96,17 @@ Founding is due from the installation until a cluster has answered.
 {{- else if or ($.Values.recovery).survivor $.Values.expectedClusterId }}over
 {{- else }}unknown
 {{- end }}
+{{- end }}
+
+{{/* A hook that writes or deletes the marker of founding.yaml. Takes (list $ EVENTS POLICY). */}}
+{{- define "quord.foundingMarker" }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "quord.metadata" (list (first .) "founding" "-founding") | nindent 2 }}
+  annotations:
+    helm.sh/hook: {{ index . 1 }}
+    helm.sh/hook-weight: "-1"
+    helm.sh/hook-delete-policy: {{ last . }}
 {{- end }}

@@ -6,16 +6,6 @@ for a namespace that does not exist yet.
 {{- if lookup "v1" "ConfigMap" .Release.Namespace "" }}true{{ end }}
 {{- end }}
 
-{{/*
-How a revision of this release has ended, such as "deployed" or "failed". Takes (list $ REVISION).
-Empty if Helm has deleted that record, or keeps its records elsewhere, as it may under Flux.
-*/}}
-{{- define "quord.helmStatus" }}
-{{- $release := (first .).Release }}
-{{- $record := printf "sh.helm.release.v1.%s.v%v" $release.Name (last .) }}
-{{- lookup "v1" "Secret" $release.Namespace $record | dig "metadata" "labels" "status" "" }}
-{{- end }}
-
 {{/* Questions about a member's pod. Each takes (list $ ORDINAL), and gives an empty text for no. */}}
 
 {{- define "quord.isReady" }}

@@ -5,6 +5,10 @@ Service, which the first upgrade after that deletes.
 
 The Service is a hook, because `helm rollback` brings back all other objects, and runs the Job again.
 Where helm cannot see the cluster, it is no hook, and the Job's name changes only with its pod.
+
+A missing Job was either deleted after its end, or never made. An empty ConfigMap, the marker, tells
+which: it exists from the start of a revision that may found until Helm completes a revision. Helm's
+own records could tell that too, but may be in another namespace, as under Flux.
 */}}
 {{- $name := include "quord.name" . }}
 {{- $namespace := .Release.Namespace }}
@@ -23,7 +27,6 @@ metadata:
   annotations:
     quord/replicas: {{ int .Values.replicas | quote }}
     {{- if include "quord.seesCluster" . }}
-    quord/revision: {{ quote .Release.Revision }}
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation{{ if not $isDue }},hook-succeeded{{ end }}
     {{- end }}
@@ -49,4 +52,13 @@ metadata: {{- set $metadata "name" $job | toYaml | nindent 2 }}
 spec:
   backoffLimit: 100
   template: {{- $pod | nindent 4 }}
+{{- end }}
+
+{{- $marker := lookup "v1" "ConfigMap" $namespace (print $name "-founding") }}
+{{- $deletion := "before-hook-creation,hook-succeeded" }}
+{{- if and $isDue (include "quord.seesCluster" .) }}
+{{- if not $marker }}{{ include "quord.foundingMarker" (list . "pre-install,pre-upgrade" "before-hook-creation") }}{{ end }}
+{{- include "quord.foundingMarker" (list . "post-install,post-upgrade" $deletion) }}
+{{- else if $marker }}
+{{- include "quord.foundingMarker" (list . "pre-install,pre-upgrade" $deletion) }}
 {{- end }}
