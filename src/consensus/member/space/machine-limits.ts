@@ -78,6 +78,8 @@ export class MachineLimits {
       this.#options.logger.warn(message, { resource, ...sizes });
     }
     this.#hasWarned = true;
-    return [{ ...whole, limitBytes: leastBytes / START_SHARE }];
+    // A full disk would stop the member, whereas short memory only makes it refuse requests.
+    const bytesMax = resource === "disk" ? whole.limitBytes : Infinity;
+    return [{ ...whole, limitBytes: Math.min(leastBytes / START_SHARE, bytesMax) }];
   }
 }

@@ -139,6 +139,11 @@ const ROWS: readonly [string, Partial<Situation>, string][] = [
   ["a replica waits for the voters", { ...FULL, ...WAITING, role: "replica" }, "none"],
   ["the alarm needs a tenth of the quota", { ...FULL, alarm: "own" }, "compact 16 up to 9"],
   ["the alarm of a smaller member costs nothing", { alarm: "other" }, "none"],
+  [
+    "nor does an old alarm after the quota was turned off",
+    { alarm: "own", quota: { ...FULL.quota, limitBytes: Infinity } },
+    "none",
+  ],
   ["a file beyond the quota is cut when writes pause", { fileBytes: 101 }, "defragment"],
 ];
 

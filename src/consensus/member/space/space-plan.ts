@@ -68,19 +68,18 @@ const DEFRAGMENT: Plan = { kind: "defragment" };
 export function planSpace(situation: Situation): Plan {
   const { quota, fileBytes, alarm, writes } = situation;
   const isBlocked = alarm !== "none" || writes.waitingBytes > 0;
-  const neededBytes = alarm === "none" ? writes.waitingBytes : (1 - BACK_SHARE) * quota.limitBytes;
-  if (isBlocked && fileBytes + neededBytes >= quota.limitBytes)
-    return planForBlockedWrites(situation, neededBytes);
+  const markBytes =
+    alarm === "none" ? quota.limitBytes - writes.waitingBytes : BACK_SHARE * quota.limitBytes;
+  if (isBlocked && fileBytes >= markBytes) return planForBlockedWrites(situation, markBytes);
   // A burst can leave a file beyond the quota, whose free pages still take writes.
   const hasGain = quota.usedBytes < (1 - GAIN_SHARE_MIN) * quota.limitBytes;
   if (fileBytes >= quota.limitBytes && hasGain && writes.comingBytes === 0) return DEFRAGMENT;
   return planAhead(situation) ?? NONE;
 }
 
-/** Writes can go on only when the file leaves `neededBytes` of the quota. */
-function planForBlockedWrites(situation: Situation, neededBytes: number): Plan {
+/** Writes can go on only when the file is smaller than `markBytes`. */
+function planForBlockedWrites(situation: Situation, markBytes: number): Plan {
   const { role, quota, alarm, revisions } = situation;
-  const markBytes = quota.limitBytes - neededBytes;
   const isHopeless = keyBytes(quota) >= markBytes || keysFillQuota(situation);
   const mayCompact = role === "leader" || (role === "follower" && alarm !== "other");
   if (mayCompact && !isHopeless) {
