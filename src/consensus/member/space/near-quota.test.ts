@@ -102,6 +102,15 @@ plain("a defragmentation fails if the member stops before its end", async (clust
   image.close();
 });
 
+compacting("a snapshot beside recent history outlives the writes that fit", async (cluster) => {
+  await write(cluster, 86);
+  const image = await cluster.leader.member.openSnapshot();
+  await cluster.leader.call(KV.Compact, { revision: 4 });
+  assert.equal(await write(cluster, 6), 6);
+  await image.read(image.sizeBytes).finally(() => image.close());
+  assert.equal(cluster.leader.member.metrics.lowSpace.cancelledSnapshots, 0);
+});
+
 const LAGGING_FLAGS = [QUOTA_FLAG, "--snapshot-count=10", "--snapshot-catchup-entries=5"];
 const lagging = testWith({ size: 3, flags: LAGGING_FLAGS });
 
@@ -138,19 +147,22 @@ async function lagOnSlowLink(
   server: Server,
   t: TestContext,
   bytesPerMs = 300,
-): Promise<void> {
+): Promise<{ count: number }> {
+  const transfers = { count: 0 };
   cluster.isolate(server);
   await write(cluster, 100);
   const receive = server.inbox.receiveSnapshot.bind(server.inbox);
   const receiveSlowly: typeof receive = (message) => {
     const sink = receive(message);
     if (typeof sink !== "object" || !("write" in sink)) return sink;
+    transfers.count++;
     const fast = sink.write.bind(sink);
     sink.write = (part) => cluster.sleep(part.length / bytesPerMs).then(() => fast(part));
     return sink;
   };
   t.mock.method(server.inbox, "receiveSnapshot", receiveSlowly);
   cluster.network.mendAll();
+  return transfers;
 }
 
 lagging(
@@ -172,12 +184,12 @@ lagging(
 testWith({ flags: LAGGING_FLAGS })(
   "no snapshot to a replica fills the store",
   async (cluster, t) => {
-    const { leader, sleep, until } = cluster;
+    const { sleep, until } = cluster;
     const replica = await cluster.join("replica");
     await sleep(5000);
-    await lagOnSlowLink(cluster, replica, t);
+    const transfers = await lagOnSlowLink(cluster, replica, t);
     assert.equal(await write(cluster, 250), 250);
-    assert.ok(leader.member.metrics.lowSpace.cancelledSnapshots > 3);
+    assert.ok(transfers.count > 4, "a snapshot to a voter would have been spared");
     await until(() => replica.member.state.store.currentRevision > 350);
   },
 );

@@ -28,6 +28,7 @@ export interface OpenImagesOptions {
   readonly pageFile: Pick<PageFilePort, "open">;
   readonly state: Pick<State, "store">;
   readonly space: SpaceGauge;
+  readonly compactsOnLowSpace: boolean;
   readonly logger: BasicLogger;
   readonly metrics: MemberMetrics;
 }
@@ -112,10 +113,13 @@ export class OpenImages {
 
   get #isFull(): boolean {
     const { quotaBytes, fileBytes, isAlarmed, isAwaited } = this.#options.space;
-    return isAlarmed || isAwaited || quotaBytes - fileBytes < FULL_SHARE * quotaBytes;
+    const marginBytes = this.#options.compactsOnLowSpace ? 0 : FULL_SHARE * quotaBytes;
+    return isAlarmed || isAwaited || quotaBytes - fileBytes < marginBytes;
   }
 
   #isNearlyFull(oldest: Opened): boolean {
+    // Where writes can wait, they need no margin, and recent history leaves little room for one.
+    if (this.#options.compactsOnLowSpace && !this.#isFull) return false;
     const { quotaBytes, fileBytes, contentBytes, waitingBytes, growthBytes } = this.#options.space;
     // If the file grows in spite of free pages, those are too scattered for the values.
     const takenBytes = fileBytes > oldest.fileBytes ? fileBytes : contentBytes + waitingBytes;
