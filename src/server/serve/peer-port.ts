@@ -11,6 +11,9 @@ import { type TlsIdentity, tlsClientOf, tlsServer } from "../../wire/tls/index.t
 import { createPeerServer, type Transport } from "../../consensus/peer/index.ts";
 import { Access } from "../grpc-and-json/index.ts";
 
+/** The fields by which a request says that it comes from a member. */
+const PEER_FIELDS: readonly string[] = ["x-raft-to", "x-server-from", "x-peerurls"];
+
 export interface PeerPortOptions {
   /** Certificates for `https` URLs. */
   readonly identity?: TlsIdentity;
@@ -99,14 +102,17 @@ export class PeerPort {
   }
 
   /**
-   * The only GET that can read keys is that for a stream of raft messages, and it needs the field
-   * `X-Raft-To`. Peers call the URLs of the member list, which may differ from this member's flags.
+   * A rebound page sends no origin with a GET or a HEAD. Such a request can read keys, or change
+   * what this member knows of its peers, only with one of `PEER_FIELDS`. Peers call the URLs of the
+   * member list, which may differ from this member's flags.
    */
   #admits({ method = "", headers, socket }: IncomingMessage): boolean {
     const field = (name: string): string | undefined => headers[name]?.toString();
     const head = { method, field, tls: tlsClientOf(socket) };
     if (!this.#access.admitsOrigin(head)) return false;
-    if (field("x-raft-to") === undefined || this.#access.admitsHost(head)) return true;
+    const isRead = method === "GET" || method === "HEAD";
+    const speaksAsPeer = PEER_FIELDS.some((name) => name in headers);
+    if (!isRead || !speaksAsPeer || this.#access.admitsHost(head)) return true;
     const members: { peerURLs: string[] | null }[] = JSON.parse(this.#membersJson());
     const urls = members.flatMap(({ peerURLs }) => peerURLs ?? []);
     const ownHosts = urls.flatMap((url) => URL.parse(url)?.hostname ?? []);

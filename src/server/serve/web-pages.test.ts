@@ -14,8 +14,8 @@ const SOCKET: Fields = {
   "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==",
 };
 
-/** The routes at which a rebound page could read without sending its origin. */
-const READS = /^GET \/(v1|debug|raft)\//;
+/** The routes at which a rebound page could read or pose as a peer, and send no origin. */
+const READS = /^(GET|HEAD) \/(v1|debug|raft)\//;
 const STREAM = "GET /raft/stream/message/1";
 
 async function statusOf(port: number, line: string, headers: Fields): Promise<number> {
@@ -50,18 +50,24 @@ async function start(t: TestContext, ...flags: string[]) {
     [metrics, "GET /metrics"],
     [peer, "GET /members"],
     [peer, STREAM, { "x-raft-to": "1" }],
+    [peer, STREAM, { "x-peerurls": "http://127.0.0.1:1" }],
+    [peer, "GET /raft/probing", { "x-server-from": "1" }],
+    [peer, "HEAD /raft/probing", { "x-server-from": "1" }],
+    [peer, "POST /raft", { "x-server-from": "1" }],
   ];
   const revision = async (): Promise<number> =>
     ((await (await fetch(`http://127.0.0.1:${client}/v1/keys`)).json()) as any).revision;
   const check = async (fields: Fields, statuses: readonly number[], only = /./): Promise<void> => {
     for (const [port, line, more] of routes.filter(([, each]) => only.test(each))) {
       const status = await statusOf(port, line, { ...more, ...fields });
-      assert.ok(statuses.includes(status), `${line} with ${JSON.stringify(fields)}: ${status}`);
+      // A member that gets 403 takes itself for removed, so it gets 421.
+      const wanted = more?.["x-server-from"] && statuses.includes(403) ? [421] : statuses;
+      assert.ok(wanted.includes(status), `${line} with ${JSON.stringify(fields)}: ${status}`);
     }
   };
   return {
     ports: { client, peer, metrics },
-    // A stream that has passed the guard gets 412, since it names no cluster.
+    // A request of raft that has passed the guard gets 412, since it names no cluster.
     serves: (fields: Fields, only?: RegExp) => check(fields, [200, 101, 412], only),
     refuses: async (fields: Fields, only?: RegExp) => {
       const before = await revision();
@@ -100,7 +106,7 @@ test("peers get streams under a name that only the member list has", async (t) =
     return (await fetch(`http://127.0.0.1:${ports.client}/v3/cluster/member/${path}`, init)).json();
   };
   const host = `moved.example:${ports.peer}`;
-  await refuses({ host }, /raft/);
+  await refuses({ host }, /raft\//);
   const [{ ID }] = (await call("list", {})).members;
   await call("update", { ID, peerURLs: [`http://${host}`] });
   await serves({ host }, /raft/);
