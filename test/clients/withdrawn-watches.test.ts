@@ -74,17 +74,23 @@ test("a client with a valid password watches on after auth enable and a new pass
   assert.equal((await events.next())?.data.status, 401);
 });
 
-/** Starts etcd's own `etcdctl watch secret`. `sees` writes the value until it is printed. */
-function etcdctlWatch(t: TestContext, root: Client, endpoint: string, user: string) {
+/** Starts etcd's own `etcdctl watch`. `sees` writes the value until it is printed. */
+function etcdctlWatch(
+  t: TestContext,
+  root: Client,
+  endpoint: string,
+  user: string,
+  key = "secret",
+) {
   const flags = [`--endpoints=${endpoint}`, `--user=${user}:pw`, "--dial-timeout=1m"];
-  const child = spawn(ctlProgram("etcd"), [...flags, "watch", "secret"]);
+  const child = spawn(ctlProgram("etcd"), [...flags, "watch", key]);
   t.after(() => child.kill());
   let output = "";
   for (const pipe of [child.stdout, child.stderr]) pipe.on("data", (text) => (output += text));
   const sees = (value: string) =>
     until(async () => {
       assert.equal(child.exitCode, null, output);
-      await root.put("secret", value);
+      await root.put(key, value);
       return output.includes(`\n${value}\n`);
     });
   const ended = once(child, "close").then(() => output);
@@ -140,6 +146,23 @@ for (const [what, change] of Object.entries(CHANGES)) {
     },
   );
 }
+
+test(
+  "behind etcd's proxy, a watch that the first user may not make ends",
+  NEEDS_ETCD,
+  async (t) => {
+    const { fixture, root } = await start(t);
+    await root.auth.enable();
+    const proxy = await startProxy("grpc-proxy", [fixture.endpoint], { kind: "etcd" });
+    t.after(() => proxy.kill());
+    const first = etcdctlWatch(t, root, proxy.endpoint, "app");
+    await first.sees("before");
+    const second = etcdctlWatch(t, root, proxy.endpoint, "root", "other");
+    await until(() => second.child.exitCode !== null);
+    assert.match(await second.ended, /has been compacted/);
+    await first.sees("after");
+  },
+);
 
 test("watches over JSON and WebSocket get the denial, and no later value", async (t) => {
   const { fixture, root } = await start(t);

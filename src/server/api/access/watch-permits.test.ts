@@ -169,6 +169,23 @@ serverTest("a stream like that of etcd's proxy ends all its watches as compacted
   }
 });
 
+serverTest("a shared stream gets each refusal as a compaction, and no history", async (it) => {
+  const { leader, enableAuth, sleep } = it;
+  await enableAuth();
+  const forbidden = { key: bytes("other"), ...PROXIED, startRevision: 1 };
+  await leader.call(KV.Put, { key: forbidden.key, value: bytes("secret") }, ROOT);
+  const owner = watch(leader, { ...OWNER, metadata: GO }, { key, ...PROXIED });
+  owner.call.write({ createRequest: forbidden });
+  const nobody = watch(leader, { metadata: GO }, forbidden);
+  await put(leader, "new");
+  await sleep(500);
+  assert.deepEqual(owner.seen(), [DENIED.replace("0", "1"), "new"]);
+  assert.match(nobody.seen().join(), /^0: .*user name is empty$/);
+  for (const { call } of [owner, nobody]) {
+    assert.ok(call.answers.find(({ canceled }) => canceled)!.compactRevision > 0);
+  }
+});
+
 serverTest("a new password ends the watches of tokens only", async ({ leader, enableAuth }) => {
   await enableAuth();
   const watches = [watch(leader, await logIn(leader, "owner")), watch(leader, OWNER)];

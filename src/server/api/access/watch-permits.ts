@@ -22,8 +22,8 @@ export interface PermitHolder {
   readonly stream: WatchStream;
   /**
    * Whether the stream may carry the watches of several users, under the token of the first. Then
-   * one withdrawal, or a new watch with a token that is too old, ends all its present and later
-   * watches, so that the client opens a new stream.
+   * one withdrawal, or a new watch without a valid token, ends all its present and later watches,
+   * so that the client opens a new stream.
    */
   isShared?(): boolean;
   /** Must cancel the watch, and tell the client why. */
@@ -125,10 +125,10 @@ class Permit implements WatchPermit {
 
   refusal(key: Uint8Array, rangeEnd: Uint8Array): Failure | undefined {
     const failure = this.#adopt(key, rangeEnd);
-    const isStale = failure === fail("invalidAuthToken") || failure === fail("authOldRevision");
-    if (isStale) this.#revokeIfShared("invalidAuthToken");
-    // etcd's grpc-proxy passes no refusal on. So the watch begins, and `confirm` withdraws it.
-    return this.#revocation === undefined ? failure : undefined;
+    // A valid token still serves its own watches, although it lacks the range of another user.
+    const needsLogin = failure !== undefined && failure !== fail("permissionDenied");
+    if (needsLogin) this.#revokeIfShared("invalidAuthToken");
+    return failure;
   }
 
   confirm(watcher: Watcher): boolean {

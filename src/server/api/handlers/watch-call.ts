@@ -141,8 +141,12 @@ export class WatchCall implements WatchSink {
   #create(asked: WatchCreateRequest): void {
     const request = asked.key.length === 0 ? { ...asked, key: FIRST_KEY } : asked;
     this.#mayBeProxy &&= request.prevKv && request.progressNotify;
-    const failure = this.#refuse(request);
-    if (failure !== undefined) return this.#replyRefused(failure);
+    // etcd #20707: a watch from a negative revision would never reach its start.
+    if (request.startRevision < 0) return this.#replyRefused(fail("compacted").message);
+    const denial = this.#permit.refusal(request.key, request.rangeEnd);
+    // etcd's grpc-proxy passes no refusal on. So its watch begins, and ends before any event.
+    const failure = (this.#mayBeProxy ? undefined : denial) ?? this.#account.refusal();
+    if (failure !== undefined) return this.#replyRefused(reasonOf(failure));
     const made = this.#stream.create(request);
     if (typeof made === "string") return this.#replyRefused(WATCH_REFUSALS[made]);
     this.#account.add(request.key.length + request.rangeEnd.length);
@@ -151,7 +155,8 @@ export class WatchCall implements WatchSink {
     // As in etcd, this header has the store's revision even if older events follow. Clients learn
     // from it how far they must catch up, and whether the cluster has gone back.
     this.#reply(this.#hub.revision, { watchId: made.id, created: true });
-    this.#permit.confirm(made);
+    if (denial === undefined) this.#permit.confirm(made);
+    else this.#endWatch(made, denial);
   }
 
   #cancel(watchId: bigint): void {
@@ -163,6 +168,11 @@ export class WatchCall implements WatchSink {
     this.#reply(reached, { watchId, canceled: true });
   }
 
+  #withdraw(watcher: Watcher, reason: Withdrawal): void {
+    if (reason === "permissionDenied" || this.#mayBeProxy) this.#endWatch(watcher, fail(reason));
+    else this.#endForLogin(fail(reason));
+  }
+
   /**
    * Ends a watch that is forbidden by now. The response is sent even if the buffer is full: it is
    * smaller than the watcher that it frees. As after a compaction, its header has no revision.
@@ -170,12 +180,11 @@ export class WatchCall implements WatchSink {
    * etcd's grpc-proxy tells its clients of no other end of a watch than a compaction, and would
    * resume with the old token. So it is told of a compaction, after which clients read again.
    */
-  #withdraw(watcher: Watcher, reason: Withdrawal): void {
-    if (reason !== "permissionDenied" && !this.#mayBeProxy) return this.#endForLogin(fail(reason));
+  #endWatch(watcher: Watcher, failure: Failure): void {
     this.#stream.end(watcher);
     (this.#withdrawn ??= new Set()).add(watcher.id);
     this.#endSpan(watcher.id);
-    const cancelReason = textToBytes(reasonOf(fail(reason)));
+    const cancelReason = textToBytes(reasonOf(failure));
     const compactRevision = this.#mayBeProxy ? this.#hub.revision : 0;
     this.#sendControl(0, { watchId: watcher.id, canceled: true, compactRevision, cancelReason });
   }
@@ -192,13 +201,6 @@ export class WatchCall implements WatchSink {
   #endSpan(watchId: bigint): void {
     this.#spans?.get(watchId)?.end();
     this.#spans?.delete(watchId);
-  }
-
-  #refuse({ startRevision, key, rangeEnd }: WatchCreateRequest): string | undefined {
-    // etcd #20707: a watch from a negative revision would never reach its start.
-    if (startRevision < 0) return fail("compacted").message;
-    const failure = this.#permit.refusal(key, rangeEnd) ?? this.#account.refusal();
-    return failure && reasonOf(failure);
   }
 
   #replyRefused(reason: string): void {
