@@ -16,6 +16,7 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { andBack } from "./and-back.ts";
 import { hashChecks } from "./hash-checks.ts";
+import { ignoredChanges } from "./ignored-changes.ts";
 import { KNOWN_AT_ETCD, KNOWN_FAILURES, WALKS } from "./known-failures.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import { emptyLearners } from "./snapshots.ts";
@@ -136,6 +137,7 @@ const PARTS: Readonly<Record<string, (to: Program) => Promise<string[] | void>>>
   rollbacks,
   users,
   "hash-checks": hashChecks,
+  "ignored-changes": ignoredChanges,
   times: () => times(args.seed),
   "and-back": andBack,
 };
