@@ -135,3 +135,30 @@ test("a second restore of a lone member begins above all that the first can have
     assert.ok(jump >= 1e9 && jump < 3e9, `a restored store is bumped by ${jump}`);
   }
 });
+
+test("an older file begins above the restore of a cluster that was just restored", async (t) => {
+  const member = await startMember("quord", { dir: (await restore(MONDAY)).dir });
+  await fetch(`http://${member.endpoint}/v1/keys/day`, { method: "PUT", body: "wednesday" });
+  await member.stop();
+  const wednesday = databasePath(member.dir);
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 60_000 });
+  const first = await restore(wednesday);
+  const offer = await refusal(wednesday);
+  assert.equal((await restore(wednesday, [...ofTwo("a"), offer.flag])).revision, offer.revision);
+  t.mock.timers.tick(60_000);
+  const { revision } = await restore(MONDAY);
+  assert.ok(revision > Math.max(first.revision, offer.revision) + 60 * 150_000);
+});
+
+test("a clock that was never set chooses no revision, and still takes one that is given", async (t) => {
+  const offer = await refusal(MONDAY);
+  t.mock.timers.enable({ apis: ["Date"], now: 60_000 });
+  for (const flags of [[], ofTwo("a")]) {
+    const argv = ["snapshot", "restore", MONDAY, "--skip-hash-check", `--data-dir=${freshDir()}`];
+    const { status, err } = await runUtl([...argv, ...flags]);
+    assert.equal(status, 1);
+    assert.match(err, /clock says 1970-01-01.*--bump-revision/);
+  }
+  assert.equal((await restore(MONDAY, [...ofTwo("b"), offer.flag])).revision, offer.revision);
+  assert.equal((await restore(MONDAY, ["--bump-revision=1000"])).revision, 1002);
+});

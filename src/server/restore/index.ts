@@ -13,4 +13,10 @@ export {
 export { SILENT_LOG } from "./log.ts";
 export { latestRevision, rewriteDatabase, writeLog } from "./new-cluster.ts";
 export { foundDatabase } from "./new-database.ts";
-export { BUMP_DEFAULT, restoredRevision, revisionAbove, revisionByClock } from "./new-revision.ts";
+export {
+  BUMP_DEFAULT,
+  CLOCK_START_MS,
+  restoredRevision,
+  revisionAbove,
+  revisionByClock,
+} from "./new-revision.ts";

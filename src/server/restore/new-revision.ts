@@ -28,19 +28,29 @@ export function restoredRevision(revision: number, ageMs: number, bump = BUMP_DE
 }
 
 /** Any fixed time in the past would do. This one leaves revisions for over a thousand years. */
-const CLOCK_START_MS = Date.UTC(2026, 0, 1);
+export const CLOCK_START_MS: number = Date.UTC(2026, 0, 1);
+
+/** What a new store of `CLOCK_START_MS` would get. It grows faster than any cluster writes. */
+function clockRevision(timeMs: number): number {
+  return restoredRevision(1, timeMs - CLOCK_START_MS);
+}
 
 /**
- * `restoredRevision` for a state of the time `timeMs`, or of an unknown time if that is 0. It is at
- * least what a new store of `CLOCK_START_MS` would get. That bound does not depend on the state,
- * and grows faster than any cluster writes. So a restore begins above all that an earlier restore
- * has reached, from whichever state. The exception is an earlier restore that began above the
- * bound, because its state had a revision near the bound: one from the first hours after a restore.
+ * The first revision after a restore of a state of the time `timeMs`, which is 0 if unknown.
+ *
+ * A cluster that was below `clockRevision` at some time stays below it. Its restore begins exactly
+ * there, and so above all that earlier such restores have reached, from whichever state.
+ *
+ * Any other state gets at least `restoredRevision`, which can be more than a later restore of an
+ * older state gets. Examples are a state after a very large bump, and one without a write since its
+ * own restore, because that still has the time from before the restore.
  */
 export function revisionByClock(
   { revision, timeMs }: { readonly revision: number; readonly timeMs: number },
   nowMs: number,
 ): number {
-  const ofState = restoredRevision(revision, nowMs - (timeMs || CLOCK_START_MS));
-  return Math.max(ofState, restoredRevision(1, nowMs - CLOCK_START_MS));
+  const byClock = clockRevision(nowMs);
+  const isTimeSound = CLOCK_START_MS <= timeMs && timeMs <= nowMs;
+  if (isTimeSound && revision < clockRevision(timeMs)) return byClock;
+  return Math.max(byClock, restoredRevision(revision, nowMs - (timeMs || CLOCK_START_MS)));
 }

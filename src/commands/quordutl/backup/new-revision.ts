@@ -56,9 +56,9 @@ export function newRevisionOf(
   const { nowMs } = query;
   const byClock =
     nowMs === undefined
-      ? restoredRevision(known, 0, query.bump)
+      ? 0
       : revisionByClock({ revision: known, timeMs: newestTimeMs(timelines, nowMs) }, nowMs);
-  const revision = Math.max(byClock, restoredRevision(recorded, 0, query.bump));
+  const revision = Math.max(byClock, restoredRevision(Math.max(known, recorded), 0, query.bump));
   if (!isAgain || query.isAlone) return { revision };
   const others = `restore the others again, too, so that all begin at revision ${revision}`;
   return { revision, warning: `this member was restored before, at a lower revision; ${others}` };

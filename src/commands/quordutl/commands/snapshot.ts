@@ -41,7 +41,7 @@ and the --initial-advertise-peer-urls of that member. With --members-file, the
 --name is enough. The first run restores nothing, and names the --new-revision
 for all members.
 
-The revision jumps by at least a billion, and all before it is compacted, so
+The revision jumps ahead by the clock, and all before it is compacted, so
 that clients notice the restore. A member's snap/db gets the later writes from
 the log beside it. Under the names etcdutl and etcdctl, both happen only by
 their flags.`,

@@ -193,8 +193,8 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       "backup-restore-repeats-revisions",
       "a second restore ignores the record of the first",
       `${COMMANDS}/new-revision.ts`,
-      "Math.max(byClock, restoredRevision(recorded, 0, query.bump))",
-      "byClock",
+      "Math.max(known, recorded)",
+      "known",
     ),
     plant(
       "backup-members-disagree",
