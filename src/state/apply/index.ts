@@ -20,6 +20,7 @@ export {
   QUOTA_BYTES_ADVISED_MAX,
   QUOTA_BYTES_DEFAULT,
   ROOMY_SHARE,
+  UNTOLD_QUOTA_FACTOR,
 } from "./quota.ts";
 export type { MemberChange } from "./member-change.ts";
 export { hasUnclearOrigin } from "./origin.ts";

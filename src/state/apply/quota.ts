@@ -17,6 +17,8 @@ const KEY_VALUE_OVERHEAD = 256;
 
 /** A store that takes less than this share of its quota loses no history for space. */
 export const ROOMY_SHARE = 0.75;
+/** A larger quota that nobody tells, such as etcd's, is taken to be this many times the store. */
+export const UNTOLD_QUOTA_FACTOR = 2;
 
 type Sizes = Pick<Db, "sizeInPages" | "pageSize">;
 type FreePages = Pick<Db, "freePages" | "longestFreeRun">;
@@ -30,7 +32,7 @@ export class Quota {
   readonly #free: FreePages | undefined;
   /** `--quota-backend-bytes`; infinite if the quota is turned off. */
   readonly configuredBytes: number;
-  /** The quota of an earlier start, until the store fits the configured one: `stored-quota.ts`. */
+  /** The quota under which the store has grown, until it fits the configured one: `stored-quota.ts`. */
   earlierBytes = 0;
   /** The largest quota of the other voters: `member/space/cluster-quota.ts`. */
   peerBytes = 0;
@@ -45,7 +47,7 @@ export class Quota {
     this.configuredBytes = bytes < 0 ? Number.POSITIVE_INFINITY : bytes || QUOTA_BYTES_DEFAULT;
   }
 
-  /** The quota that other members are told. It leaves out theirs, or none could ever be lowered. */
+  /** The quota that other members are told. Once the store fits, it leaves out theirs. */
   get ownBytes(): number {
     return Math.max(this.configuredBytes, this.earlierBytes);
   }

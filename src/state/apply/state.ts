@@ -166,8 +166,7 @@ export class State {
   restore(): void {
     this.alarms.restore();
     this.#stored.restore();
-    if (this.settings.compactsOnLowSpace)
-      this.quota.earlierBytes = readQuota(this.#db, this.store, this.quota);
+    if (this.settings.compactsOnLowSpace) this.quota.earlierBytes = readQuota(this.#db, this);
     this.appliedTerm = this.#stored.term;
   }
 
@@ -195,7 +194,7 @@ export class State {
     this.alarms.replaceWith(other.alarms);
     this.times.replaceWith(other.times);
     this.holdings.replaceWith(other.holdings);
-    this.quota.earlierBytes = other.quota.earlierBytes;
+    this.quota.earlierBytes = Math.max(this.quota.earlierBytes, other.quota.earlierBytes);
     this.#stored.replaceWith(other.#stored);
     this.appliedIndex = position.index;
     this.appliedTerm = position.term;

@@ -8,30 +8,45 @@ import { equalBytes, textToBytes } from "../../common/base/index.ts";
 import { ProtoError, Reader, Writer } from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
-import { type Quota, ROOMY_SHARE } from "./quota.ts";
+import type { Alarms } from "./alarms.ts";
+import { type Quota, ROOMY_SHARE, UNTOLD_QUOTA_FACTOR } from "./quota.ts";
 
 const BUCKET = `${OWN_BUCKET_PREFIX}quota`;
 const KEY = textToBytes("bytes");
 const VERSION = 1;
 /** No useful quota is too small for less than this, so a smaller store needs no record. */
 const STORE_BYTES_MIN = 1024 * 1024;
-/**
- * A file without a record, such as one of etcd, has had a larger quota if its records exceed the
- * configured one by the factor `excess`. That quota is taken to be `factor` times the records.
- */
-const UNRECORDED = { excess: 1.25, factor: 2 };
+/** A burst of writes can carry a store to this many times its quota. */
+const BURST_FACTOR = 1.25;
 
-/** The quota that the file has had, in bytes; 0 if it is unknown. Throws PageMiss. */
-export function readQuota(db: Db, store: Store, { configuredBytes }: Quota): number {
-  const value = db.bucketNames().includes(BUCKET) ? db.bucket(BUCKET).get(KEY) : undefined;
-  const recordBytes = store.currentBytes + store.historyBytes;
-  const isBeyond = recordBytes > Math.max(STORE_BYTES_MIN, UNRECORDED.excess * configuredBytes);
-  return quotaIn(value) ?? (isBeyond ? UNRECORDED.factor * recordBytes : 0);
+interface Parts {
+  readonly store: Store;
+  readonly quota: Quota;
+  readonly alarms: Alarms;
 }
 
-/** Lets a lowered quota take effect if the store fits, and records the quota. Throws PageMiss. */
+/**
+ * The quota that the file has had, in bytes; 0 if it is unknown. etcd stores none, and leaves a
+ * stored one as it is, so the records can show a larger quota. Throws PageMiss.
+ */
+export function readQuota(db: Db, { store, quota, alarms }: Parts): number {
+  const value = db.bucketNames().includes(BUCKET) ? db.bucket(BUCKET).get(KEY) : undefined;
+  const recordBytes = store.currentBytes + store.historyBytes;
+  const storedBytes = quotaIn(value) ?? 0;
+  // etcd raises the alarm when a burst exceeds its quota.
+  const factor = storedBytes > 0 || alarms.hasNoSpace ? BURST_FACTOR : 1;
+  const knownBytes = Math.max(storedBytes, quota.configuredBytes);
+  const isBeyond = recordBytes > Math.max(STORE_BYTES_MIN, factor * knownBytes);
+  return isBeyond ? UNTOLD_QUOTA_FACTOR * recordBytes : storedBytes;
+}
+
+/**
+ * Lets a lowered quota take effect if the store fits. Otherwise the quota in effect stays, even if
+ * the member that has told it leaves. Records the result. Throws PageMiss.
+ */
 export function storeQuota(db: Db, quota: Quota): void {
-  if (db.inUseBytes < ROOMY_SHARE * quota.configuredBytes) quota.earlierBytes = 0;
+  const fits = db.inUseBytes < ROOMY_SHARE * quota.configuredBytes;
+  quota.earlierBytes = fits ? 0 : quota.bytesMax;
   if (db.inUseBytes < STORE_BYTES_MIN) return;
   const value = new Writer();
   value.varint(VERSION);

@@ -14,12 +14,12 @@ const three = testWith({ size: 3, flags: [QUOTA_FLAG] });
 const quotaOf = async (server: Server): Promise<number> =>
   (await server.call(RPC.Maintenance.Status, {})).dbSizeQuota;
 
-async function assertHarmless({ sleep }: Cluster, server: Server, source: string): Promise<void> {
+async function assertHarmless({ sleep }: Cluster, server: Server): Promise<void> {
   assert.equal(await put(server, "updated"), "ok");
   await sleep(2000);
   const { store, alarms } = server.member.state;
   assert.deepEqual([store.compactedRevision, alarms.hasNoSpace], [-1, false]);
-  assert.equal(server.logged(TOO_SMALL).at(-1)?.["taken-from"], source);
+  assert.equal(server.logged(TOO_SMALL).at(-1)?.["quota-size-bytes"], QUOTA_BYTES);
   assert.equal(await quotaOf(server), QUOTA_BYTES);
 }
 
@@ -28,7 +28,7 @@ single("a smaller quota takes effect only when the store fits", async (cluster) 
   await write(cluster, 40);
   for (let start = 0; start < 2; start++) {
     await restart(leader, [SMALL_FLAG]);
-    await assertHarmless(cluster, leader, "an earlier start");
+    await assertHarmless(cluster, leader);
   }
   await compact(leader, true);
   await leader.put("small");
@@ -55,7 +55,7 @@ for (const role of ["leader", "follower"] as const) {
     if (role === "leader")
       await cluster.leader.call(RPC.Maintenance.MoveLeader, { targetID: small.id });
     await write(cluster, 40);
-    await assertHarmless(cluster, small, "another member");
+    await assertHarmless(cluster, small);
   });
 }
 
@@ -70,7 +70,7 @@ for (const role of [undefined, "replica"] as const) {
       await cluster.sleep(1000);
       if (role === undefined) await leader.call(RPC.Cluster.MemberPromote, { ID: joined.id });
       await cluster.sleep(100);
-      await assertHarmless(cluster, joined, "another member");
+      await assertHarmless(cluster, joined);
     },
   );
 }
@@ -79,7 +79,7 @@ three("a quota that all members have lowered takes effect", async (cluster) => {
   const { servers, sleep } = cluster;
   await write(cluster, 40);
   for (const server of servers) await restart(server, [SMALL_FLAG]);
-  await assertHarmless(cluster, servers[0]!, "an earlier start");
+  await assertHarmless(cluster, servers[0]!);
   await compact(cluster.leader, true);
   await cluster.leader.put("small");
   await sleep(7000);

@@ -1,14 +1,17 @@
-import { ROOMY_SHARE, type State } from "../../../state/apply/index.ts";
+import { ROOMY_SHARE, type State, UNTOLD_QUOTA_FACTOR } from "../../../state/apply/index.ts";
 import type { BasicLogger, NetworkPort, TimePort } from "../ports.ts";
 import type { SpaceGauge } from "./space-gauge.ts";
 
 /** The other voters are first asked when the file takes this share of the configured quota. */
 const ASKING_SHARE = 1 / 2;
 const ASK_INTERVAL_MS = 5000;
+/** With less of its quota in use, a follower has no reason to compact. */
+const FULL_SHARE = 0.95;
 
 export interface ClusterQuotaOptions {
   readonly memberId: bigint;
-  readonly state: Pick<State, "quota" | "members">;
+  readonly state: Pick<State, "quota" | "members" | "alarms">;
+  readonly leadership: { readonly leader: bigint };
   readonly space: Pick<SpaceGauge, "fileBytes" | "inUseBytes">;
   readonly network: Pick<NetworkPort, "activeSince" | "version">;
   readonly time: Pick<TimePort, "now">;
@@ -17,8 +20,8 @@ export interface ClusterQuotaOptions {
 }
 
 interface Peer {
-  /** Its last answer; 0 if it has given none, or runs etcd. */
-  quotaBytes: number;
+  /** Its last answer, which is 0 if it runs etcd. */
+  quotaBytes?: number;
   askedAt: number;
   /** The first request, which may have failed. */
   readonly firstAsked: Promise<void>;
@@ -46,13 +49,27 @@ export class ClusterQuota {
     const connected = voters.filter(({ id }) => network.activeSince(id) !== undefined);
     await Promise.all(connected.map(({ id }) => this.#refreshed(id).firstAsked));
     quota.peerBytes = Math.max(0, ...voters.map(({ id }) => this.#peers.get(id)?.quotaBytes ?? 0));
+    this.#inferQuotaOfLeader();
     this.#warnOfSmallQuota();
+  }
+
+  /**
+   * etcd tells no quota, but raises the alarm when its file reaches it. So if this member is full
+   * before such a leader, the leader has a larger quota, and keeps the store within that.
+   */
+  #inferQuotaOfLeader(): void {
+    const { state, space, leadership } = this.#options;
+    const { quota, alarms } = state;
+    const isUntold = this.#peers.get(leadership.leader)?.quotaBytes === 0;
+    const isFull = space.inUseBytes >= FULL_SHARE * quota.configuredBytes;
+    if (isUntold && isFull && !alarms.hasNoSpace)
+      quota.earlierBytes = Math.max(quota.earlierBytes, UNTOLD_QUOTA_FACTOR * space.inUseBytes);
   }
 
   #refreshed(id: bigint): Peer {
     const { time, spawn } = this.#options;
     const peer = this.#peers.getOrInsertComputed(id, () => {
-      return { quotaBytes: 0, askedAt: time.now(), firstAsked: this.#ask(id) };
+      return { askedAt: time.now(), firstAsked: this.#ask(id) };
     });
     if (time.now() - peer.askedAt >= ASK_INTERVAL_MS) {
       peer.askedAt = time.now();
@@ -68,7 +85,7 @@ export class ClusterQuota {
 
   #warnOfSmallQuota(): void {
     const { state, space, logger } = this.#options;
-    const { configuredBytes, bytesMax, ownBytes } = state.quota;
+    const { configuredBytes, bytesMax } = state.quota;
     const isTooSmall = space.inUseBytes >= ROOMY_SHARE * configuredBytes;
     if (this.#hasWarned || bytesMax === configuredBytes || !isTooSmall) return;
     this.#hasWarned = true;
@@ -76,7 +93,6 @@ export class ClusterQuota {
       "quota-backend-bytes": configuredBytes,
       "db-size-in-use-bytes": space.inUseBytes,
       "quota-size-bytes": bytesMax,
-      "taken-from": bytesMax > ownBytes ? "another member" : "an earlier start",
     });
   }
 }

@@ -75,7 +75,7 @@ spaceTest("the rewrites of a user without the role root pass too", async (cluste
 });
 
 testWith({ size: 3, flags: ["--compact-on-low-space=false"] })(
-  "a follower compacts for its writes if the leader never does",
+  "the writes at a follower cost no history while a leader of etcd has room",
   async ({ follower, servers }) => {
     // Like etcd, the others do not tell their quota.
     for (const { inbox } of servers) {
@@ -88,7 +88,7 @@ testWith({ size: 3, flags: ["--compact-on-low-space=false"] })(
     await rewrite([follower], { writers: 4, totalBytes: 1.2 * QUOTA_BYTES });
     await follower.member.committed();
     await rewrite([follower], { writers: 4, totalBytes: QUOTA_BYTES / 2 });
-    assert.ok(follower.member.metrics.lowSpace.compactions > 0);
+    assert.equal(follower.member.state.store.compactedRevision, -1);
   },
 );
 
