@@ -32,6 +32,7 @@ import type { ReplicaLag } from "./replicas/replica-lags.ts";
 import { startSchedule } from "./schedule.ts";
 import { Overtime } from "./work/overtime.ts";
 import type { Slicer } from "./work/slices.ts";
+import type { SpaceGauge } from "./space/space-gauge.ts";
 import type { SpaceWaiters } from "./space/space-waiters.ts";
 import type { QuotaAlarm } from "./storage/quota-alarm.ts";
 import type { StorageLogger } from "./storage/storage-logger.ts";
@@ -63,6 +64,7 @@ export class Member {
   readonly leaseExpiry: LeaseExpiry;
   readonly renewals: LeaseRenewals;
   readonly quotaAlarm: QuotaAlarm;
+  readonly space: Pick<SpaceGauge, "noteFullShare">;
   readonly spaceWaiters: SpaceWaiters;
   readonly #loop: RaftLoop;
   readonly #reads: LinearizableReads;
@@ -86,6 +88,7 @@ export class Member {
     this.leaseExpiry = parts.leaseExpiry;
     this.renewals = parts.renewals;
     this.quotaAlarm = parts.quotaAlarm;
+    this.space = parts.space;
     this.spaceWaiters = parts.spaceWaiters;
     this.#loop = parts.loop;
     this.#reads = parts.reads;

@@ -40,6 +40,7 @@ export class SpaceGauge {
    */
   readonly #marks: { readonly revision: number; readonly atMs: number }[] = [];
   #oldRevision = 0;
+  #fullShareRevision = 0;
   /** Whether the latest puts have mostly added new keys. */
   addsKeys = false;
   /** The cost of the oldest write that waits for space; 0 if none waits. `SpaceWaiters` sets it. */
@@ -93,8 +94,17 @@ export class SpaceGauge {
   }
 
   get revisions(): Omit<Situation["revisions"], "exhausted"> {
-    const current = this.#options.state.store.currentRevision;
-    return { old: this.#oldRevision, beforeWrites: this.#written.afterRevision, current };
+    return {
+      old: this.#oldRevision,
+      beforeWrites: this.#written.afterRevision,
+      beforeFullShare: this.#fullShareRevision,
+      current: this.#options.state.store.currentRevision,
+    };
+  }
+
+  /** Call this for a write that exceeds its user's fair share, or nearly does. */
+  noteFullShare(): void {
+    this.#fullShareRevision = this.#options.state.store.currentRevision;
   }
 
   get isAwaited(): boolean {

@@ -42,7 +42,13 @@ class Model {
       fileBytes: this.used + this.free,
       alarm: "none",
       writes: { ...writes, addsKeys: this.addsKeys },
-      revisions: { exhausted: this.compacted, old, beforeWrites: current - 1, current },
+      revisions: {
+        exhausted: this.compacted,
+        old,
+        beforeWrites: current - 1,
+        beforeFullShare: 0,
+        current,
+      },
     } satisfies Situation;
   }
 
@@ -123,7 +129,7 @@ const IDLE: Situation = {
   fileBytes: 80,
   alarm: "none",
   writes: { waitingBytes: 0, comingBytes: 0, addsKeys: false },
-  revisions: { exhausted: 0, old: 0, beforeWrites: 8, current: 9 },
+  revisions: { exhausted: 0, old: 0, beforeWrites: 8, beforeFullShare: 0, current: 9 },
 };
 const FULL = { quota: { limitBytes: 100, usedBytes: 100, historyBytes: 40 }, fileBytes: 100 };
 const WAITING = { writes: { ...IDLE.writes, waitingBytes: 2 } };
@@ -134,6 +140,11 @@ const ROWS: readonly [string, Partial<Situation>, string][] = [
   ["also in a full store, while nobody writes", FULL, "none"],
   ["old history goes above three quarters", OLD, "compact 10 up to 5"],
   ["a follower leaves that to the leader", { ...OLD, role: "follower" }, "none"],
+  [
+    "but it makes room for a user's fair share",
+    { role: "follower", revisions: { ...IDLE.revisions, beforeFullShare: 7 } },
+    "compact 10 up to 7",
+  ],
   ["a waiting write takes a step more than it needs", { ...FULL, ...WAITING }, "compact 8 up to 9"],
   ["free pages go before history", { fileBytes: 99, ...WAITING }, "defragment"],
   ["a replica waits for the voters", { ...FULL, ...WAITING, role: "replica" }, "none"],

@@ -26,7 +26,7 @@ export interface Limit {
 
 /** What one member knows. */
 export interface Situation {
-  /** Only the leader looks ahead for the quota. A replica never compacts. */
+  /** Only the leader looks ahead for the quota, except for a fair share. A replica never compacts. */
   readonly role: "leader" | "follower" | "replica";
   readonly quota: Limit;
   /** This member's disk and memory, as far as the history can be the cause of a shortage. */
@@ -50,6 +50,8 @@ export interface Situation {
     readonly old: number;
     /** The revision before the writes from which `comingBytes` was estimated. */
     readonly beforeWrites: number;
+    /** The revision at the latest write that was at the limit of its user's fair share, or 0. */
+    readonly beforeFullShare: number;
     readonly current: number;
   };
 }
@@ -95,10 +97,15 @@ function planForBlockedWrites(situation: Situation, markBytes: number): Plan {
 function planAhead(situation: Situation): Plan | undefined {
   const { role, quota, machine, writes, revisions } = situation;
   if (role === "replica") return undefined;
+  // A fair share refuses its user's writes from four fifths of a limit on, so none of them waits.
+  for (const limit of [quota, ...machine].filter(hasHistory)) {
+    const roomyBytes = ROOMY_SHARE * limit.limitBytes;
+    const plan = compactionTo(roomyBytes, limit, revisions.beforeFullShare, situation);
+    if (plan !== undefined) return plan;
+  }
   const limits = role === "leader" && !keysFillQuota(situation) ? [quota, ...machine] : machine;
-  for (const limit of limits) {
-    const { limitBytes, historyBytes } = limit;
-    if (historyBytes < GAIN_SHARE_MIN * limitBytes) continue;
+  for (const limit of limits.filter(hasHistory)) {
+    const { limitBytes } = limit;
     // Where the keys alone take most of the limit, old history may take half of what they leave.
     const roomyBytes = Math.max(ROOMY_SHARE * limitBytes, (keyBytes(limit) + limitBytes) / 2);
     const old = compactionTo(roomyBytes, limit, revisions.old, situation);
@@ -127,6 +134,10 @@ function compactionTo(
 /** New keys would raise the alarm anyway, only a little later and with all history gone. */
 function keysFillQuota({ quota, writes }: Situation): boolean {
   return writes.addsKeys && keyBytes(quota) >= BACK_SHARE * quota.limitBytes;
+}
+
+function hasHistory({ limitBytes, historyBytes }: Limit): boolean {
+  return historyBytes >= GAIN_SHARE_MIN * limitBytes;
 }
 
 function keyBytes({ usedBytes, historyBytes }: Limit): number {

@@ -247,3 +247,35 @@ smallTest(
     assert.deepEqual(new Set(seen), new Set(["user guest"]));
   },
 );
+
+const compactingTest = testWith({
+  size: 3,
+  flags: ["--quota-backend-bytes=4194304", "--fair-shares"],
+});
+
+for (const role of ["leader", "follower"] as const) {
+  compactingTest(`recent history makes room for a user's share at a ${role}`, async (cluster) => {
+    await twoWriters(cluster);
+    await cluster.sleep(200);
+    for (let i = 0; i < 130; i++) {
+      assert.equal(await put(cluster[role], "status", 40_000), "ok", `put ${i}`);
+      await cluster.sleep(200);
+    }
+  });
+}
+
+compactingTest(
+  "a user's deleted keys stay in the history until it needs their share",
+  async (cluster) => {
+    const { leader, sleep } = cluster;
+    await twoWriters(cluster);
+    assert.match(await fill(cluster, 1, (i) => put(leader, `${i}`, 40_000)), REFUSED);
+    await leader.call(RPC.KV.DeleteRange, OWN, OWNER);
+    await leader.call(RPC.KV.Put, { key: bytes("g") }, GUEST);
+    await sleep(2000);
+    assert.equal(leader.member.state.store.compactedRevision, -1);
+    await put(leader, "new", 40_000);
+    await sleep(2000);
+    assert.equal(await put(leader, "new", 40_000), "ok");
+  },
+);

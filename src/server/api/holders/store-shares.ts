@@ -8,8 +8,10 @@ import { allowance, type StoreResource } from "./allowance.ts";
 
 /** Bytes that no commit has put into pages yet may take this many times their size there. */
 const PAGE_SLACK = 1.5;
+/** History makes room for a holder that would be refused with this much more of a limit in use. */
+const AHEAD_SHARE = 0.05;
 
-type Context = Pick<HandlerContext, "state" | "memory" | "holders">;
+type Context = Pick<HandlerContext, "state" | "member" | "memory" | "holders">;
 
 /** Refuses the writes of a user that has too much of the page file, or of the memory for keys. */
 export class StoreShares {
@@ -33,12 +35,14 @@ export class StoreShares {
 
   /** Why the write's holder may not add it; undefined if it may. */
   refusal(write: Write): Failure | undefined {
-    const { state, holders } = this.#context;
+    const { state, member, holders } = this.#context;
     const holder = this.#limitedHolder(write);
     // Under the alarm, all clients get etcd's error.
     if (holder === undefined || state.alarms.hasNoSpace) return undefined;
     const account = state.holdings.of(holder);
-    const resource = this.#shortage(account, write);
+    if (this.#shortage(account, write, AHEAD_SHARE) === undefined) return undefined;
+    if (!write.call.isPreview) member.space.noteFullShare();
+    const resource = this.#shortage(account, write, 0);
     if (resource === undefined) return undefined;
     const detail = `${figures(account, resource, this.#use(resource))}; ${wayOut(account, resource, write)}`;
     if (write.call.isPreview) return shareExceeded(resource, holder, detail);
@@ -73,7 +77,8 @@ export class StoreShares {
     return this.#context.state.holdings.limits(identity.user) ? `user ${identity.user}` : undefined;
   }
 
-  #shortage(account: Account, write: Write): StoreResource | undefined {
+  /** `aheadShare` of each limit counts as used, besides what is. */
+  #shortage(account: Account, write: Write, aheadShare: number): StoreResource | undefined {
     const { holdings, members, quota, store } = this.#context.state;
     const purpose = isRollback(write) ? "rollback" : "write";
     // A refused holder may still delete, so there must be room for a tombstone of each of its keys.
@@ -82,7 +87,7 @@ export class StoreShares {
     // The holder may have as much under way at each other member as it has here.
     const here = this.#proposed.get(account.holder) ?? 0;
     const elsewhere = here * (members.size - 1);
-    const space = this.#use("space");
+    const space = this.#use("space", aheadShare);
     space.used += PAGE_SLACK * (holdings.uncommittedBytes + this.#proposedBytes + elsewhere);
     space.used +=
       spaceOf(write) + Math.min(account.space, keys * (RECORD_BYTES.space + store.meanKeyBytes));
@@ -91,16 +96,18 @@ export class StoreShares {
     const held = account.space + here + elsewhere + spaceOf(write);
     if (held > allowance("space", space, purpose)) return "space";
 
-    const memory = this.#use("memory");
+    const memory = this.#use("memory", aheadShare);
     memory.used += keys * RECORD_BYTES.memory;
     return account.memory > allowance("memory", memory, purpose) ? "memory" : undefined;
   }
 
-  #use(resource: StoreResource): { used: number; limit: number } {
+  #use(resource: StoreResource, aheadShare = 0): { used: number; limit: number } {
     const { state, memory } = this.#context;
-    return resource === "space"
-      ? { used: state.holdings.committedBytes, limit: state.quota.bytesMax }
-      : { used: state.holdings.memoryBytes, limit: memory.budget.storeBytes };
+    const { used, limit } =
+      resource === "space"
+        ? { used: state.holdings.committedBytes, limit: state.quota.bytesMax }
+        : { used: state.holdings.memoryBytes, limit: memory.budget.storeBytes };
+    return { used: Number.isFinite(limit) ? used + aheadShare * limit : used, limit };
   }
 
   #addProposed(holder: Holder, bytes: number): void {
