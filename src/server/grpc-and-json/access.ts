@@ -96,7 +96,8 @@ export class Access {
       : `--host-whitelist=${[...this.#whitelist, host].join(",")}`;
     return (
       `the host ${JSON.stringify(host)} is not allowed, as a guard against DNS rebinding. If that ` +
-      `name is yours, start a member with ${flag} or add the name to http.hosts of an agent`
+      `name is yours, start a member with ${flag} or add the name to http.hosts of an agent. ` +
+      "Call a grpc-proxy by its IP address"
     );
   }
 
