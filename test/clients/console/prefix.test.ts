@@ -150,6 +150,37 @@ test("an export leaves out keys with a lease, and a rename of their folder is re
   assert.equal(await sdk.count({ prefix: "held/" }), 2);
 });
 
+test("the undo of a rename is refused after a change of a moved key, under either name", async () => {
+  const changes = [
+    (folder: string) => sdk.put(`${folder}/new/7`, "later"),
+    (folder: string) => sdk.delete(`${folder}/new/7`),
+    (folder: string) => sdk.put(`${folder}/old/7`, "later"),
+  ];
+  const move = (folder: string, from: string, to: string, rest: string) =>
+    renamePrefix(ask(`prefix=${folder}/${from}/&to=${folder}/${to}/&${rest}`));
+  /** The keys need a nested transaction. */
+  const renamed = async (folder: string): Promise<number> => {
+    const puts = Array.from({ length: 50 }, (_, at) => op.put(`${folder}/old/${at}`, "good"));
+    const { revision: seen } = await sdk
+      .txn()
+      .do(...puts)
+      .commit();
+    return (await move(folder, "old", "new", `seen=${seen}`)).revision!;
+  };
+  for (const [at, change] of changes.entries()) {
+    const seen = await renamed(`moved${at}`);
+    const { revision } = await change(`moved${at}`);
+    await assert.rejects(move(`moved${at}`, "new", "old", `seen=${seen}&undo=true`), /meanwhile/);
+    assert.equal((await sdk.put("moved", "")).revision, revision + 1);
+  }
+  const seen = await renamed("moved");
+  await sdk.put("moved/new/other", "stays");
+  await assert.rejects(move("moved", "new", "old", `seen=${seen}`), /since the preview/);
+  await move("moved", "new", "old", `seen=${seen}&undo=true`);
+  assert.equal(await sdk.count({ prefix: "moved/old/" }), 50);
+  assert.equal(await sdk.count({ prefix: "moved/new/" }), 1);
+});
+
 test("an undo writes only the keys of its revision, and only their changes refuse it", async () => {
   await using lease = await sdk.lease({ ttl: 600 });
   await Promise.all(Array.from({ length: 300 }, (_, at) => sdk.put(`undo/${at}`, "good")));

@@ -19,7 +19,7 @@ import {
   type Read,
 } from "../../../client/core/index.ts";
 import { type KeyChange, kindOf } from "../../../client/history/index.ts";
-import { commitGuarded, TxnOverLimit } from "../../../client/recipes/index.ts";
+import { commitGuarded, commitSteps, TxnOverLimit } from "../../../client/recipes/index.ts";
 import {
   commitImport,
   countsOf,
@@ -89,6 +89,9 @@ export async function deletePrefix(
 /**
  * Moves all keys to the prefix `to` in one revision. Answers 412 if `to` already has keys, or if a
  * key has a lease.
+ *
+ * With `undo`, `seen` is the revision of the opposite rename, at which the folder has exactly the
+ * moved keys. Keys that were added to either folder since then stay where they are.
  */
 export async function renamePrefix(
   request: JobRequest,
@@ -107,8 +110,9 @@ export async function renamePrefix(
     const why = `the key ${shown(held.key)} has a lease, so it belongs to a running program`;
     throw new Problem(412, `${why}: stop that program, or delete this key`);
   }
+  const newName = (key: Uint8Array): Uint8Array => concatBytes([to, key.subarray(from.length)]);
   const operations = pairs.flatMap(({ key, value }) => [
-    { requestPut: { key: concatBytes([to, key.subarray(from.length)]), value } },
+    { requestPut: { key: newName(key), value } },
     { requestDeleteRange: { key } },
   ]);
   const isEmpty = { ...target, target: api.COMPARE_TARGET.CREATE, createRevision: 0 };
@@ -117,6 +121,16 @@ export async function renamePrefix(
     { range, revision, present: pairs.map(({ key }) => key), operations },
   );
   if (written !== undefined) return { revision: written };
+  if (query.is("undo", "true")) {
+    // These conditions make the transaction larger than that of the rename, so they come second.
+    const unchanged = pairs.flatMap(({ key, modRevision }) => [
+      { key, target: api.COMPARE_TARGET.MOD, modRevision },
+      { key: newName(key), target: api.COMPARE_TARGET.MOD, modRevision: 0 },
+    ]);
+    const undone = await commitSteps(send, [...unchanged, ...operations]);
+    if (undone === undefined) throw new Problem(409, "the renamed keys have changed meanwhile");
+    return { revision: undone };
+  }
   const { count } = await client.call(kv.range, { ...target, countOnly: true }, context);
   throw count === 0 ? conflict() : new Problem(412, `the folder ${shown(to)} has keys already`);
 }

@@ -76,7 +76,7 @@ export const ROUTES: Readonly<
   "POST /api/prefix/rename": {
     handler: "rename",
     lane: "large",
-    parameters: ["prefix", "to", "seen"],
+    parameters: ["prefix", "to", "seen", "undo"],
   },
   "POST /api/preview/edits": { handler: previewOf(saveEdits), parameters: [] },
   "POST /api/preview/rename": { handler: previewOf(renameKey), parameters: ["key", "to", "seen"] },

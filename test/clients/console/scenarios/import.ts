@@ -47,6 +47,25 @@ export const scenarios: Scenarios = {
     await client.delete({ prefix: "undone/" });
   },
 
+  "the undo of a folder's rename leaves other keys of both folders alone": async (scenario) => {
+    const { page, client, goto } = scenario;
+    await client.put("moving/old/a", "1");
+    await goto("/keys?prefix=moving/old/");
+    await button(page, "Rename folder").click();
+    const dialog = page.getByRole("dialog");
+    await dialog.getByLabel("New name").fill("moving/new/");
+    await button(dialog, "Rename").click();
+    await button(page, "Undo").hover();
+    await client.put("moving/new/other", "2");
+    await client.put("moving/old/other", "3");
+    await button(page, "Undo").click();
+    await page.getByText("Undone", { exact: true }).waitFor();
+    const stored = async (key: string) => (await client.get(`moving/${key}`))?.text;
+    const values = await Promise.all(["old/a", "new/a", "new/other", "old/other"].map(stored));
+    assert.deepEqual(values, ["1", undefined, "2", "3"]);
+    await client.delete({ prefix: "moving/" });
+  },
+
   "a nested folder is exported as .properties, and imported into the same keys": async (
     scenario,
   ) => {

@@ -84,8 +84,9 @@ export function RenamePrefixDialog({
   const to = anyTextToBytes(target.name.replace(/\/?$/, "/"));
   const isReady = target.isReady && count > 0 && !load.isLoading;
   const action = usePreviewedWrite(load, async () => {
-    const revision = await renamePrefix(prefix, to, seen);
-    const undo = async () => void (await renamePrefix(to, prefix, revision));
+    const revision = await renamePrefix({ prefix, to, seen });
+    const back = { prefix: to, to: prefix, seen: revision, undo: true };
+    const undo = async () => void (await renamePrefix(back));
     offerUndo(`Renamed ${counted(count, "key")}`, deleteOf({ prefix: to }), undo);
     onClose();
   });
@@ -127,8 +128,15 @@ export function RenamePrefixDialog({
   );
 }
 
-async function renamePrefix(prefix: Uint8Array, to: Uint8Array, seen: number): Promise<number> {
-  const params = { prefix, to, seen };
+type PrefixRename = {
+  readonly prefix: Uint8Array;
+  readonly to: Uint8Array;
+  readonly seen: number;
+  readonly undo?: boolean;
+};
+
+async function renamePrefix(params: PrefixRename): Promise<number> {
+  const { prefix, to } = params;
   const { revision } = await send<Written>("POST", "/api/prefix/rename", { params });
   if (isShown("prefix", prefix)) navigate(href("/keys", { prefix: to }));
   return revision!;
