@@ -29,3 +29,10 @@ export function isSeen(element: Locator): Promise<boolean> {
     return [top + 1, top + height - 1].every((y) => one.contains(at(y)));
   });
 }
+
+/** A browser that a test controls calls all its tabs visible, so the page is told otherwise. */
+export async function setHidden(page: Page, isHidden: boolean): Promise<void> {
+  await page.evaluate(`
+    Object.defineProperty(document, "hidden", { value: ${isHidden}, configurable: true });
+    document.dispatchEvent(new Event("visibilitychange"))`);
+}

@@ -2,18 +2,11 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { passwordOf } from "../data.ts";
-import { button } from "../page-parts.ts";
+import { button, setHidden } from "../page-parts.ts";
 import type { Scenarios } from "../scenario.ts";
 import { signedIn } from "../team-console.ts";
 
 const feedOf = (page: Page) => page.getByRole("region", { name: "Latest changes" });
-
-/** A browser that a test controls calls all its tabs visible, so the page is told otherwise. */
-async function setHidden(page: Page, isHidden: boolean): Promise<void> {
-  await page.evaluate(`
-    Object.defineProperty(document, "hidden", { value: ${isHidden}, configurable: true });
-    document.dispatchEvent(new Event("visibilitychange"))`);
-}
 
 export const scenarios: Scenarios = {
   "a folder is unavailable while its role is revoked, and then follows again": async (scenario) => {
@@ -82,5 +75,26 @@ export const scenarios: Scenarios = {
     await client.delete({ prefix: "missed/" });
     await setHidden(page, false);
     await button(page, "Show new changes").waitFor();
+  },
+
+  "a missed change is listed although other folders were busy after it": async (scenario) => {
+    const { page, client, goto } = scenario;
+    await goto("/keys?prefix=quiet/");
+    const feed = feedOf(page);
+    await feed.getByText("live", { exact: true }).waitFor();
+    await client.put("quiet/heard", "");
+    await feed.getByText("quiet/heard").waitFor();
+    await setHidden(page, true);
+    await feed.getByText("connecting").waitFor();
+    await client.put("quiet/early", "");
+    // The first page of etcd's history covers 1,000 revisions.
+    for (let round = 0; round < 10; round++)
+      await Promise.all(Array.from({ length: 100 }, () => client.put("busy", "")));
+    await client.put("quiet/late", "");
+    await setHidden(page, false);
+    await feed.getByText("quiet/late").waitFor();
+    assert.equal(await feed.getByText("quiet/early").count(), 1);
+    await client.delete("busy");
+    await client.delete({ prefix: "quiet/" });
   },
 };

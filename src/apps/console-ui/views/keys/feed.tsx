@@ -34,7 +34,7 @@ export function Feed({ prefix }: { prefix: Uint8Array }) {
   const earlier = useLoad(async (signal) => {
     const since = server === "etcd" ? firstGap.current : undefined;
     if (server === "etcd" && since === undefined) return [];
-    return await latestChanges({ prefix, since, limit: LINES_MAX }, signal);
+    return await latestChanges({ prefix, since, limit: LINES_MAX }, { signal });
   }, []);
   const reloadEarlier = useThrottled(earlier.reload, HISTORY_MS);
   useRetryWhileDenied(earlier);
@@ -108,7 +108,7 @@ function useAuthors(prefix: Uint8Array, lines: readonly Line[]): Map<number, str
     if (unnamed === undefined) return;
     const found = await latestChanges(
       { prefix, since: unnamed.revision - 1, limit: LINES_MAX },
-      signal,
+      { signal, pagesMax: 1 },
     );
     for (const { revision, author } of found) authors.set(revision, author);
     for (const revision of authors.keys())

@@ -3,7 +3,7 @@ import { getJson } from "../../shell/api.ts";
 import { href, keyOf, type PairJson, type Params } from "../../shell/bytes.ts";
 import type { Change } from "../../shell/live.ts";
 
-/** etcd replays its history in steps, so a page may be empty. After so many, the search ends. */
+/** A page may be short or empty, although more follow. After so many, the search ends. */
 const PAGES_MAX = 10;
 
 export type PastChange = Omit<Change, "lease"> & {
@@ -22,15 +22,16 @@ interface HistoryJson {
  */
 export async function latestChanges(
   params: Params & { readonly limit: number; readonly since?: number | undefined },
-  signal?: AbortSignal,
+  { signal, pagesMax = PAGES_MAX }: { signal?: AbortSignal; pagesMax?: number } = {},
 ): Promise<PastChange[]> {
+  const found: PastChange[] = [];
   let path: string | undefined = href("/v1/history", { ...params, values: false });
-  for (let pages = 0; path !== undefined && pages < PAGES_MAX; pages++) {
+  for (let pages = 0; path !== undefined && pages < pagesMax; pages++) {
     const page: HistoryJson = await getJson<HistoryJson>(path, {}, signal);
-    if (page.changes.length > 0) return page.changes.map(changeOf);
-    path = page.next;
+    found.push(...page.changes.map(changeOf));
+    path = found.length < params.limit ? page.next : undefined;
   }
-  return [];
+  return found.slice(0, params.limit);
 }
 
 function changeOf(json: HistoryJson["changes"][number]): PastChange {
