@@ -14,15 +14,18 @@ const emptinessChecks: (() => boolean)[] = [];
 /**
  * As `useState`, for a form: if the session ends, the same user gets the state back after the next
  * sign-in. The state that opens the form must be a draft too. `name` is unique in the page, and
- * includes the key or folder that the state is about, as in `edit shop/name`.
+ * includes the key or folder that the state is about, as in `edit shop/name`. A state without a
+ * name, such as a password, is not kept.
  */
-export function useDraft<T>(name: string, initial: T): [T, Dispatch<StateUpdater<T>>] {
+export function useDraft<T>(name: string | undefined, initial: T): [T, Dispatch<StateUpdater<T>>] {
   // After a sign-out, the component still has the old map, which nobody reads.
   const [kept] = useState(interrupted.value);
-  const [state, setState] = useState(() => (kept.has(name) ? (kept.get(name) as T) : initial));
+  const isKept = name !== undefined && kept.has(name);
+  const [state, setState] = useState(() => (isKept ? (kept.get(name) as T) : initial));
   const latest = useRef(state);
   latest.current = state;
   useLayoutEffect(() => {
+    if (name === undefined) return undefined;
     kept.delete(name);
     return () => {
       if (token.value === undefined) kept.set(name, latest.current);

@@ -7,6 +7,7 @@ import { Dialog } from "../../parts/dialog.tsx";
 import type { IconName } from "../../parts/icons.tsx";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { getJson, type Load, send, useAction, usePoll } from "../../shell/api.ts";
+import { useDraft } from "../../shell/drafts.ts";
 import { navigate } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 import { Store } from "../../shell/store.ts";
@@ -107,13 +108,15 @@ interface OpenerProps {
   readonly icon?: IconName;
   readonly label?: string;
   readonly isSmall?: boolean;
+  /** The name of a draft, for a dialog that opens again with its text after a new sign-in. */
+  readonly draft?: string;
   readonly dialog: (onClose: () => void) => ComponentChildren;
   readonly children?: ComponentChildren;
 }
 
 /** A button that opens a dialog. Renders nothing in a read-only console. */
-export function Opener({ dialog, ...look }: OpenerProps) {
-  const [isOpen, setOpen] = useState(false);
+export function Opener({ draft, dialog, ...look }: OpenerProps) {
+  const [isOpen, setOpen] = useDraft(draft, false);
   if (useSession().isReadOnly) return null;
   return (
     <>

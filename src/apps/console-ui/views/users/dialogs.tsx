@@ -1,18 +1,19 @@
 /** The dialogs for changes of users and roles that need input. */
-import { useId, useState } from "preact/hooks";
+import { useId } from "preact/hooks";
 import type { Access, KeysJson, PageJson, RoleJson } from "../../../console/api/users-types.ts";
 import { Field } from "../../parts/field.tsx";
 import { Notice } from "../../parts/states.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
 import { href } from "../../shell/bytes.ts";
+import { useDraft } from "../../shell/drafts.ts";
 import { ChangeDialog, useAuthLoad } from "./change-dialog.tsx";
 import { ACCESS_NAMES, KIND_NAMES } from "./names.tsx";
 
 type Closable = { readonly onClose: () => void };
 
-/** The state of an input field, as attributes to spread onto it. */
-export function useField<T extends string = string>(first = "" as T) {
-  const [value, setValue] = useState(first);
+/** The state of an input field, as attributes to spread onto it. `draft` is for `useDraft`. */
+export function useField<T extends string = string>(first = "" as T, draft?: string) {
+  const [value, setValue] = useDraft(draft, first);
   return {
     value,
     onInput: (event: Event) => setValue((event.currentTarget as HTMLInputElement).value as T),
@@ -36,9 +37,9 @@ function usePassword() {
 }
 
 export function NewUserDialog({ onClose }: Closable) {
-  const name = useField();
+  const name = useField<string>("", "new user's name");
   const { fields, password } = usePassword();
-  const [hasPassword, setHasPassword] = useState(true);
+  const [hasPassword, setHasPassword] = useDraft("new user has a password", true);
   const user = name.value;
   return (
     <ChangeDialog
@@ -89,7 +90,7 @@ export function PasswordDialog({ user, onClose }: Closable & { user: string }) {
 }
 
 export function NewRoleDialog({ onClose }: Closable) {
-  const name = useField();
+  const name = useField<string>("", "new role's name");
   const role = name.value;
   return (
     <ChangeDialog
@@ -112,9 +113,9 @@ export function GrantRoleDialog({
   held,
   onClose,
 }: Closable & { user: string; held: readonly string[] }) {
-  const search = useField();
+  const search = useField<string>("", `search for a role ${user}`);
   const group = useId();
-  const [role, setRole] = useState("");
+  const [role, setRole] = useDraft(`chosen role ${user}`, "");
   const page = useAuthLoad<PageJson<RoleJson>>(
     href("/api/roles", { q: search.value || undefined }),
   ).data;
@@ -167,8 +168,10 @@ export function GrantRoleDialog({
 }
 
 export function GrantPermissionDialog({ role, onClose }: Closable & { role: string }) {
-  const [access, kind] = [useField<Access>("read"), useField<KeysJson["kind"]>("prefix")];
-  const [key, end] = [useField(), useField()];
+  const access = useField<Access>("read", `permission's access ${role}`);
+  const kind = useField<KeysJson["kind"]>("prefix", `permission's kind ${role}`);
+  const key = useField<string>("", `permission's key ${role}`);
+  const end = useField<string>("", `permission's end ${role}`);
   const keys = { kind: kind.value, key: key.value, end: { key: end.value } };
   const [hasKey, hasEnd] = [keys.kind !== "all", keys.kind === "range"];
   const isOpenEnded = keys.kind === "prefix" && /[\p{L}\p{N}]$/u.test(keys.key);

@@ -113,6 +113,7 @@ function Permissions({ role, page, mayEdit }: PermissionsProps) {
     <Opener
       isSmall
       icon="plus"
+      draft={`adds a permission ${role}`}
       dialog={(onClose) => <GrantPermissionDialog role={role} onClose={onClose} />}
     >
       Add a permission

@@ -53,7 +53,12 @@ function RoleList() {
   const actions = useMayManage() && (
     <>
       <SearchField label="Search roles" />
-      <Opener kind="primary" icon="plus" dialog={(onClose) => <NewRoleDialog onClose={onClose} />}>
+      <Opener
+        kind="primary"
+        icon="plus"
+        draft="adds a role"
+        dialog={(onClose) => <NewRoleDialog onClose={onClose} />}
+      >
         New role
       </Opener>
     </>

@@ -103,6 +103,7 @@ function Roles({
     <Opener
       isSmall
       icon="plus"
+      draft={`grants a role ${user}`}
       dialog={(onClose) => <GrantRoleDialog user={user} held={roles} onClose={onClose} />}
     >
       Grant a role

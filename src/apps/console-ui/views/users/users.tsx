@@ -53,7 +53,12 @@ function UserList() {
   const actions = mayManage && (
     <>
       <SearchField label="Search users" />
-      <Opener kind="primary" icon="plus" dialog={(onClose) => <NewUserDialog onClose={onClose} />}>
+      <Opener
+        kind="primary"
+        icon="plus"
+        draft="adds a user"
+        dialog={(onClose) => <NewUserDialog onClose={onClose} />}
+      >
         New user
       </Opener>
     </>
