@@ -96,7 +96,9 @@ export async function refreshSession(): Promise<void> {
   if (refusal?.status === 403) return entry.set({ kind: "blocked", problem: refusal });
   if (code !== undefined && refusal === undefined) return;
   try {
-    enter(await getJson<SessionInfo>("/api/session"));
+    const session = await getJson<SessionInfo>("/api/session");
+    // Another tab may have signed out meanwhile.
+    if (token.value !== undefined) enter(session);
   } catch (error) {
     const problem = problemOf(error);
     if (problem.status === 401) return askOtherTabs({ isTeam: problem.members["isTeam"] === true });
@@ -127,12 +129,21 @@ export async function signOut(): Promise<void> {
 }
 
 function hearTab(message: TabMessage): void {
-  if (message.kind === "offer") return void adopt(message.token);
+  if (message.kind === "offer") return hearOffer(message.token);
   if (token.value === undefined) return;
   if (message.kind === "ask") return postToTabs({ kind: "offer", token: token.value });
   // This tab may have signed in by itself, and so have another token.
   send("DELETE", "/api/session").catch(() => {});
   dropToken("signed-out");
+}
+
+/**
+ * A hidden tab makes no requests, so its own session may have ended unnoticed. It must then join
+ * the new one: it would otherwise show the last user's page, and lead to a second session.
+ */
+function hearOffer(offered: string): void {
+  if (token.value === undefined) void adopt(offered);
+  else if (token.value !== offered) void refreshSession();
 }
 
 function askOtherTabs({ isTeam }: { isTeam: boolean }): void {
@@ -147,7 +158,6 @@ function askOtherTabs({ isTeam }: { isTeam: boolean }): void {
  * session has ended.
  */
 async function adopt(offered: string): Promise<void> {
-  if (token.value !== undefined) return;
   const headers = { [TOKEN_FIELD]: offered };
   const session = await send<SessionInfo>("GET", "/api/session", { headers }).catch(() => {});
   if (session === undefined || token.value !== undefined) return;

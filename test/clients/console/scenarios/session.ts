@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Page, Route } from "playwright-core";
 import { passwordOf } from "../data.ts";
-import { answering, button, editor } from "../page-parts.ts";
+import { answering, button, editor, setHidden } from "../page-parts.ts";
 import type { Scenarios } from "../scenario.ts";
 import { signedIn, signIn } from "../team-console.ts";
 
@@ -95,6 +95,23 @@ export const browserScenarios: Scenarios = {
     await process.stop();
   },
 
+  "a hidden tab of an ended session joins the next one, and drops the last user's page": async (
+    scenario,
+  ) => {
+    const tab = await signedIn(scenario, "root", "/keys");
+    const hidden = await tab.page.context().newPage();
+    await hidden.goto(`${tab.process.origin}/users`);
+    await link(hidden, "bob").waitFor();
+    await setHidden(hidden, true);
+    await endSession(tab);
+    await signIn(tab.page, "alice");
+    await hidden.locator(".sidebar").getByText("alice").waitFor();
+    assert.equal(await link(hidden, "bob").count(), 0);
+    // With a session of its own, a tab that the browser has unloaded would outlast a sign-out.
+    assert.equal(await tokenOf(hidden), await tokenOf(tab.page));
+    await tab.process.stop();
+  },
+
   "each form has its text again after the session has ended": async (scenario) => {
     const { client } = scenario;
     await client.put("drafts/long", "first\nsecond");
@@ -174,6 +191,36 @@ export const browserScenarios: Scenarios = {
     await button(page, "Save").click();
     await page.getByText("Somebody has changed this policy meanwhile").waitFor();
     await client.policies.delete("drafted");
+    await tab.process.stop();
+  },
+
+  "the dialogs of users and roles get their text again, but no password": async (scenario) => {
+    const tab = await signedIn(scenario, "root", "/users");
+    const { page } = tab;
+    const dialog = page.getByRole("dialog");
+    const valueOf = (label: string) => dialog.getByLabel(label, { exact: true }).inputValue();
+    await button(page, "New user").click();
+    await dialog.getByLabel("Name", { exact: true }).fill("drafted");
+    for (const label of ["Password", "Repeat it"]) await dialog.getByLabel(label).fill("secret");
+    await endSession(tab);
+    await signIn(page, "root");
+    assert.deepEqual(await Promise.all(["Name", "Password", "Repeat it"].map(valueOf)), [
+      "drafted",
+      "",
+      "",
+    ]);
+
+    await tab.goto("/roles?name=shop-reader");
+    await button(page, "Add a permission").click();
+    await dialog.getByLabel("Applies to").selectOption("range");
+    await dialog.getByLabel("First key").fill("drafted/a");
+    await dialog.getByLabel("End", { exact: true }).fill("drafted/z");
+    await endSession(tab);
+    await signIn(page, "root");
+    assert.deepEqual(
+      [await valueOf("First key"), await valueOf("End")],
+      ["drafted/a", "drafted/z"],
+    );
     await tab.process.stop();
   },
 
