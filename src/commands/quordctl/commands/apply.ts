@@ -42,8 +42,8 @@ The file is YAML or JSON; - is standard input. It has any of these sections:
 
 The command prints the difference, and then makes the changes. If the file has
 users, it turns authentication on last. A new user without a passwordFile signs
-in with a certificate. If a listed user has a password and no passwordFile, write
-keepPassword: true or false. After an interruption, run the command again.`,
+in with a certificate. If a listed user has a password and no passwordFile,
+write keepPassword: true or false. After an interruption, run the command again.`,
   example: `
 echo 'roles: {shop: {readWrite: [shop/]}}' > access.yaml
 quordctl apply access.yaml --dry-run
