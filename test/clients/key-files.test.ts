@@ -88,11 +88,16 @@ test(".env refuses a key, or gives it back, and is the same for sh and for Node"
     const byName = new Map(all.filter(fits).map((entry) => [variablesOf([entry])[0]!.name, entry]));
     const entries = all.filter((entry) => [...byName.values()].includes(entry));
     const file = assertRoundTrip(entries, "env");
-    const expected = Object.fromEntries(
-      [...byName].map(([name, { value }]) => [name, String(value)]),
-    );
+    // A key that is spelled like TF_VAR_region also sets the variable of exactly that name.
+    const exact = entries.filter(({ name }) => /^B[B1]*_\w*$/.test(String(name)));
+    const expected = Object.fromEntries([
+      ...[...byName].map(([name, { value }]) => [name, String(value)]),
+      ...exact.map(({ name, value }) => [String(name), String(value)]),
+    ]);
     assert.deepEqual({ ...parseEnv(file) }, expected);
-    const script = `${file}printf '%s\\0' '' ${[...byName.keys()].map((name) => `"$${name}"`).join(" ")}`;
+    const script = `${file}printf '%s\\0' '' ${Object.keys(expected)
+      .map((name) => `"$${name}"`)
+      .join(" ")}`;
     const shown = execFileSync("/bin/sh", ["-ec", script], { encoding: "utf8" });
     assert.deepEqual(shown.split("\0").slice(1, -1), Object.values(expected));
   });
