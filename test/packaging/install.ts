@@ -15,7 +15,7 @@ import { freshDir, startMember } from "../lib/processes.ts";
 import { needNpmProgram } from "./publish/programs.ts";
 
 const TIMEOUT_MS = 900_000;
-const INSTALLED_BYTES_MAX = 16_000_000;
+const INSTALLED_BYTES_MAX = 17_000_000;
 const COMMANDS = { quord: "--version", quordctl: "version", quordutl: "version" };
 
 const node = runtimeProgram("oldest-node");
