@@ -156,11 +156,16 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports: "base timers observe dns sockets x509 directory shared",
     },
+    language: {
+      kind: "edge",
+      imports: "base command-line key-files recipes directory",
+      folders: "liquid .",
+    },
     templates: {
       kind: "edge",
       imports:
-        "base timers system files observe command-line proto key-files core recipes directory rollouts shared",
-      folders: "language disk .",
+        "base timers system files observe command-line proto core recipes directory rollouts shared language",
+      folders: "disk .",
     },
     "tcp-gateway": {
       kind: "edge",

@@ -1,3 +1,4 @@
+import { withoutSecrets } from "../language/index.ts";
 import {
   type Change,
   Group,
@@ -6,7 +7,7 @@ import {
   type Shared,
   TargetError,
 } from "./group.ts";
-import { readableSecrets, withoutSecrets } from "./files.ts";
+import { readableSecrets } from "./files.ts";
 import { groupsOf } from "./grouping.ts";
 import { isStagedReading, type Reading } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";

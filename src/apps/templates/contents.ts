@@ -2,10 +2,9 @@
 import { join } from "node:path";
 import type { TextPair } from "../../client/recipes/index.ts";
 import { anyTextToBytes, equalBytes, quoteText } from "../../common/base/index.ts";
+import { type Snapshot, Template } from "../language/index.ts";
 import { fileNameProblem, foldersAbove } from "./disk/manifest.ts";
 import type { Contents } from "./disk/target.ts";
-import { Template } from "./template.ts";
-import type { Snapshot } from "./variables.ts";
 
 /** `text` and `error` are those of a template that is a file, and otherwise empty. */
 export interface Maker extends Pick<Template, "text" | "error"> {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { secretOf, withoutSecrets } from "./files.ts";
-import { Template } from "./template.ts";
+import { Template, withoutSecrets } from "../language/index.ts";
+import { secretOf } from "./files.ts";
 
 test("a secret is masked also if it is quoted, cut short, or begins as another does", () => {
   assert.equal(withoutSecrets("bad 'пароль'\\''слово'", ["пароль'слово"]), "bad '…'\\''…'");

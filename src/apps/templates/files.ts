@@ -3,12 +3,11 @@ import { isDeepStrictEqual } from "node:util";
 import { bytesToAnyText, encodingOf, systemErrorText } from "../../common/base/index.ts";
 import { readFileInTime } from "../../common/files/index.ts";
 import { sleep } from "../../common/timers/index.ts";
+import type { Texts } from "../language/index.ts";
 
 const POLL_MS = 1_000;
 /** Control characters other than white space, and what invalid UTF-16 is decoded to. */
 const NOT_IN_TEXT = /(?![\t\n\r])[\p{Cc}\ufffd]/u;
-
-export type Texts = Readonly<Record<string, string>>;
 
 /**
  * Polls the files until the signal aborts. After the first read and after each change, calls
@@ -34,14 +33,6 @@ export async function followFiles(
 export async function readableSecrets(paths: Texts): Promise<string[]> {
   const texts = Object.values(paths).map((path) => textOf(path).catch(() => []));
   return (await Promise.all(texts)).flat();
-}
-
-/** Masks secrets in a message, and also their parts: quoting splits them, and messages cut them. */
-export function withoutSecrets(output: string, secrets: readonly string[]): string {
-  const parts = [...secrets, ...(secrets.join(" ").match(/[\p{L}\w+/.-]{4,}/gu) ?? [])];
-  for (const part of parts.sort((a, b) => b.length - a.length))
-    output = output.replaceAll(part, "…");
-  return output.replace(/[\p{L}\d]{4,}/gu, (word) => (secrets.join().includes(word) ? "…" : word));
 }
 
 /** Throws if the text is empty, because somebody may just be writing the file. */

@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { systemErrorText } from "../../common/base/index.ts";
+import { withoutSecrets } from "../language/index.ts";
 import { runCommand } from "../shared/index.ts";
 import { firstDifference } from "./contents.ts";
 import { hasMark, type Mark, mark, removeAll, unmark } from "./disk/calls.ts";
 import type { Claim } from "./disk/claim.ts";
 import type { Contents, Replacement, Wanted } from "./disk/target.ts";
-import { withoutSecrets } from "./files.ts";
 import { isStagedReading, type Reading } from "./inputs.ts";
 import { isFolder, type LoadedTemplate, markOf } from "./options.ts";
 

@@ -1,6 +1,6 @@
 /** Decides which templates run together, and which of them fail together. */
 import { overlap } from "../../client/recipes/index.ts";
-import { ALL_SERVICES } from "./mistakes.ts";
+import { ALL_SERVICES } from "../language/index.ts";
 import { selectionsOf, type TemplateOptions } from "./options.ts";
 
 type Member = { readonly options: TemplateOptions };

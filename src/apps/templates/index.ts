@@ -6,15 +6,12 @@
  * reload (`batch.ts`). `stages.ts` lays staged values over those inputs. Each `group.ts` makes the
  * `contents.ts` of its entries, and replaces their files and folders in `disk/`. `program.ts` drains,
  * reloads, and waits for `health.ts`. `reports.ts` says which keys are in force, with the evidence of
- * `hold.ts` for staged ones. In `language/`, `liquid.ts` sets up Liquid, and `renderer.ts` writes
- * a value only if it is a plain word, a result of a filter of `quoting.ts`, or the template's own
- * text (`trust.ts`).
+ * `hold.ts` for staged ones.
  */
 export type { Drain, Drainer, DrainOptions, Reload } from "./drainer.ts";
 export { batchesOf } from "./grouping.ts";
 export type { HealthCheck, Unhealthy } from "./health.ts";
 export type { Sources } from "./inputs.ts";
 export { type RunningTemplate, startTemplates } from "./runner.ts";
-export { ALL_SERVICES } from "./mistakes.ts";
 export { type OnceOptions, renderOnce } from "./once.ts";
 export { type LoadedTemplate, loadTemplate, type TemplateOptions } from "./options.ts";

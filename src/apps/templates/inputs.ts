@@ -10,14 +10,19 @@ import {
 import { quoteText } from "../../common/base/index.ts";
 import { rawEnv } from "../../common/command-line/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
+import {
+  ALL_SERVICES,
+  type Listed,
+  type Mounted,
+  type Snapshot,
+  type Texts,
+} from "../language/index.ts";
 import { standsForFolder } from "./contents.ts";
 import type { Drainer } from "./drainer.ts";
-import { followFiles, type Texts } from "./files.ts";
+import { followFiles } from "./files.ts";
 import { LastLists, type Lists } from "./last-lists.ts";
-import { ALL_SERVICES } from "./mistakes.ts";
 import { isFolder, prefixesOf, selectionsOf, type TemplateOptions } from "./options.ts";
 import { type Choice, Stages } from "./stages.ts";
-import type { Listed, Mounted, Snapshot } from "./variables.ts";
 
 const NOT_EMPTIED =
   "; the present file may still list some: delete it or set min-instances: 0 to write it without them";

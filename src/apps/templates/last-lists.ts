@@ -7,7 +7,7 @@
 import { basename, dirname, join } from "node:path";
 import { hostPortOf } from "../../client/directory/index.ts";
 import { readFileInTime, replacePrivateFile } from "../../common/files/index.ts";
-import type { Listed } from "./variables.ts";
+import type { Listed } from "../language/index.ts";
 
 const VERSION = 1;
 

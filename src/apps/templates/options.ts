@@ -3,15 +3,12 @@ import type { Selection } from "../../client/recipes/index.ts";
 import { selectionProblem } from "../../client/rollouts/index.ts";
 import { errnoText } from "../../common/base/index.ts";
 import { isSameFile, ownerOf, readFileNow } from "../../common/files/index.ts";
+import { ALL_SERVICES, type Mounted, Template, type Texts } from "../language/index.ts";
 import { COPY_KEY, copyFolder, fromFile, fromSourceKey, type Maker } from "./contents.ts";
 import { FileTarget } from "./disk/file.ts";
 import { FolderTarget } from "./disk/folder.ts";
 import type { Target } from "./disk/target.ts";
-import type { Texts } from "./files.ts";
 import type { HealthCheck } from "./health.ts";
-import { ALL_SERVICES } from "./mistakes.ts";
-import { Template } from "./template.ts";
-import type { Mounted } from "./variables.ts";
 
 /** One template, as docs/reference/templates.md describes it. */
 export interface TemplateOptions {

@@ -5,8 +5,8 @@ import { describe, test, type TestContext } from "node:test";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { until } from "../../../test/lib/until.ts";
 import { recordKeyOf } from "../../client/rollouts/index.ts";
+import { Template } from "../language/index.ts";
 import { KEY, Machine, openStage } from "./machine-testkit.ts";
-import { Template } from "./template.ts";
 
 /** Each entry makes `file` of the key `shop/app`, which does not exist before the stage. */
 const KINDS = {

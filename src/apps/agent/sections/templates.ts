@@ -2,8 +2,8 @@ import { sep } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isSameFile } from "../../../common/files/index.ts";
 import { nameProblem } from "../../../client/directory/index.ts";
+import { ALL_SERVICES } from "../../language/index.ts";
 import {
-  ALL_SERVICES,
   batchesOf,
   type LoadedTemplate,
   loadTemplate,

@@ -1,17 +1,17 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
 import { LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, decodeText } from "../../common/base/index.ts";
-import { withoutSecrets } from "./files.ts";
-import { indexedIn } from "./language/fields.ts";
-import { liquid } from "./language/liquid.ts";
+import { withoutSecrets } from "./secrets.ts";
+import { indexedIn } from "./liquid/fields.ts";
+import { liquid } from "./liquid/liquid.ts";
 import { misplacedIn } from "./misplaced.ts";
 import { ALL_SERVICES, type Given, type Mistake, mistakesOf, unknownFieldsIn } from "./mistakes.ts";
-import { mapsIn, Names } from "./language/names.ts";
-import { type Places, placesOf } from "./language/places.ts";
-import { Output, renderParts } from "./language/renderer.ts";
-import { runInSlices } from "./language/slices.ts";
-import { surroundingsOf } from "./language/surroundings.ts";
-import { structures } from "./language/values.ts";
+import { mapsIn, Names } from "./liquid/names.ts";
+import { type Places, placesOf } from "./liquid/places.ts";
+import { Output, renderParts } from "./liquid/renderer.ts";
+import { runInSlices } from "./liquid/slices.ts";
+import { surroundingsOf } from "./liquid/surroundings.ts";
+import { structures } from "./liquid/values.ts";
 import { unreadIn } from "./unread.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
 

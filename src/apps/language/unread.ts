@@ -3,8 +3,8 @@
  * `{% for a in b if c %}`. The parsed parts no longer have them, so this reads the text again.
  */
 import { type TagToken, type Token, Tokenizer, type TopLevelToken, TypeGuards } from "liquidjs";
-import { operandCountOf } from "./language/conditions.ts";
-import { liquid } from "./language/liquid.ts";
+import { operandCountOf } from "./liquid/conditions.ts";
+import { liquid } from "./liquid/liquid.ts";
 import type { Mistake } from "./mistakes.ts";
 
 type Filter = ReturnType<Tokenizer["readFilters"]>[number];

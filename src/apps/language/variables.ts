@@ -3,8 +3,10 @@ import { isIP } from "node:net";
 import { hostPortOf, type Instance } from "../../client/directory/index.ts";
 import type { Selection, TextPair } from "../../client/recipes/index.ts";
 import { type Slices, sortInSlices } from "../../common/base/index.ts";
-import type { Texts } from "./files.ts";
-import { allMetadata, type Dictionary, dictionary } from "./language/values.ts";
+import { allMetadata, type Dictionary, dictionary } from "./liquid/values.ts";
+
+/** Texts by name. */
+export type Texts = Readonly<Record<string, string>>;
 
 /** What a template sees of an instance. */
 export type Listed = Pick<Instance, "address" | "tags" | "metadata">;

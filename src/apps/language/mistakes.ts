@@ -1,10 +1,10 @@
 /** Mistakes that Liquid's parser accepts, but that can be found without asking the cluster. */
 import { ForTag, type StaticAnalysis, type Template as Part } from "liquidjs";
 import { nameProblem } from "../../client/directory/index.ts";
-import { instanceProblem } from "./language/fields.ts";
-import { liquid } from "./language/liquid.ts";
-import { allParts } from "./language/parts.ts";
-import type { TemplateOptions } from "./options.ts";
+import { instanceProblem } from "./liquid/fields.ts";
+import { liquid } from "./liquid/liquid.ts";
+import { allParts } from "./liquid/parts.ts";
+import type { Texts } from "./variables.ts";
 
 /** Among the services of a template, this stands for all that have enough instances. */
 export const ALL_SERVICES = "*";
@@ -17,7 +17,13 @@ export interface Mistake {
 }
 
 /** The options that decide which variables a template can use. */
-export type Given = Pick<TemplateOptions, "prefix" | "services" | "env" | "files" | "vars">;
+export interface Given {
+  readonly prefix?: string | readonly string[] | Texts | undefined;
+  readonly services?: readonly string[] | undefined;
+  readonly env?: readonly string[] | undefined;
+  readonly files?: Texts | undefined;
+  readonly vars?: Texts | undefined;
+}
 
 export function* mistakesOf(text: string, uses: StaticAnalysis, given: Given): Generator<Mistake> {
   // A reload of the agent may read the template just after an editor has truncated it.

@@ -1,7 +1,7 @@
 /** Finds quoting filters that do not fit their place. A final `| raw` overrides that. */
 import type { Mistake } from "./mistakes.ts";
-import { QUOTING_FILTERS } from "./language/quoting.ts";
-import type { Surrounding } from "./language/surroundings.ts";
+import { QUOTING_FILTERS } from "./liquid/quoting.ts";
+import type { Surrounding } from "./liquid/surroundings.ts";
 
 const NOT_FOR_SHELL = /^(?:json|yaml|nginx|properties|line|escape)$/;
 const VARIABLE = /^(?:export )?[A-Z_][A-Z\d_]*=$/;

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { parse as parseYaml } from "yaml";
 import { readKeyFile } from "../../wire/key-files/testkit.ts";
-import { FILTERS } from "./language/filters.ts";
-import { dictionary } from "./language/values.ts";
+import { FILTERS } from "./liquid/filters.ts";
+import { dictionary } from "./liquid/values.ts";
 import { instance, render } from "./testkit.ts";
 
 const KEYS = {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Liquid } from "liquidjs";
-import { liquid } from "./language/liquid.ts";
-import { Names } from "./language/names.ts";
-import { Output, renderParts } from "./language/renderer.ts";
-import { runInSlices } from "./language/slices.ts";
+import { liquid } from "./liquid/liquid.ts";
+import { Names } from "./liquid/names.ts";
+import { Output, renderParts } from "./liquid/renderer.ts";
+import { runInSlices } from "./liquid/slices.ts";
 import { Template } from "./template.ts";
 import { instance, render } from "./testkit.ts";
 
