@@ -114,6 +114,7 @@ const LICENSES = {
   bcryptjs: "LICENSE",
   jose: "LICENSE.md",
   diff: "LICENSE",
+  ignore: "LICENSE-MIT",
   liquidjs: "LICENSE",
   re2js: "LICENSE",
   aws4fetch: "LICENSE",

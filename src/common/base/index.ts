@@ -39,6 +39,7 @@ export { Heap } from "./heap.ts";
 export { formatBytes } from "./go-bytes.ts";
 export { exponentialBounds, Histogram } from "./histogram.ts";
 export { IdMap } from "./id-map.ts";
+export { executableFileOf, executableRecordOf, isFileRecord } from "./values/file-records.ts";
 export { withoutFolderMarkers } from "./values/folder-markers.ts";
 export {
   isJsonNumber,

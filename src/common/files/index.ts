@@ -4,6 +4,7 @@ export { FollowedFiles } from "./followed-files.ts";
 export { makeDirectories, makeDirectoriesInPool } from "./make-directories.ts";
 export { type Owner, ownerOf } from "./owner.ts";
 export { passwordIn } from "./password-file.ts";
+export { matcherOf, type PathMatcher } from "./patterns.ts";
 export { readBlocks } from "./read-blocks.ts";
 export { type ReadFile, readFileInPool, readFileInTime, readFileNow } from "./read-file.ts";
 export { readUpTo } from "./read-up-to.ts";
