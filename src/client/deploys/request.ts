@@ -9,6 +9,10 @@ export interface Request {
   readonly files?: ReadonlyMap<string, Uint8Array> | undefined;
   /** Deletes the other keys of the folder, unless they have a lease. */
   readonly prunes?: boolean | undefined;
+  /** Picks keys that `prunes` leaves alone, with their file records. */
+  readonly keeps?: ((key: string) => boolean) | undefined;
+  /** Lets a change that does not fit into one transaction take several. */
+  readonly inParts?: boolean | undefined;
   readonly note?: string | undefined;
   /** The least number of machines that must take stages: 1 or more, and 1 by default. */
   readonly min?: number | undefined;
