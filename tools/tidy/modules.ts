@@ -161,10 +161,12 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       imports: "base command-line key-files recipes directory",
       folders: "liquid .",
     },
+    targets: { kind: "edge", imports: "base timers system files" },
+    programs: { kind: "edge", imports: "base timers observe shared", types: "rollouts" },
     templates: {
       kind: "edge",
       imports:
-        "base timers system files observe command-line proto core recipes directory rollouts shared language",
+        "base timers system files observe command-line proto core recipes directory rollouts shared language targets programs",
       folders: "disk .",
     },
     "tcp-gateway": {

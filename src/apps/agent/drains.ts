@@ -24,7 +24,7 @@ import {
 } from "../../client/directory/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
-import type { Drain, Drainer, DrainOptions, Reload } from "../templates/index.ts";
+import type { Drain, Drainer, DrainOptions, Reload } from "../programs/index.ts";
 
 /** The timeout of one try. */
 const TRY_MS = 5_000;

@@ -8,9 +8,7 @@
  * reloads, and waits for `health.ts`. `reports.ts` says which keys are in force, with the evidence of
  * `hold.ts` for staged ones.
  */
-export type { Drain, Drainer, DrainOptions, Reload } from "./drainer.ts";
 export { batchesOf } from "./grouping.ts";
-export type { HealthCheck, Unhealthy } from "./health.ts";
 export type { Sources } from "./inputs.ts";
 export { type RunningTemplate, startTemplates } from "./runner.ts";
 export { type OnceOptions, renderOnce } from "./once.ts";

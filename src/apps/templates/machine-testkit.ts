@@ -14,8 +14,7 @@ import {
 } from "../../client/rollouts/index.ts";
 import { op } from "../../client/sdk/index.ts";
 import { Logger } from "../../common/observe/index.ts";
-import type { Drainer } from "./drainer.ts";
-import type { HealthCheck } from "./health.ts";
+import type { Drainer, HealthCheck } from "../programs/index.ts";
 import type { Sources } from "./inputs.ts";
 import { renderOnce } from "./once.ts";
 import { type LoadedTemplate, loadTemplate, type TemplateOptions } from "./options.ts";

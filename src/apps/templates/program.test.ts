@@ -3,7 +3,7 @@ import { test, type TestContext } from "node:test";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { until } from "../../../test/lib/until.ts";
 import { sleep } from "../../common/timers/index.ts";
-import type { Drain, Drainer } from "./drainer.ts";
+import type { Drain, Drainer } from "../programs/index.ts";
 import { KEY, Machine, ManualCheck, openStage } from "./machine-testkit.ts";
 
 const IDLE: Drain = { refusal: undefined, noteWrite() {}, notePassing() {}, noteFailed() {} };

@@ -1,9 +1,6 @@
 /** The templates runner and the reporter of an agent, inside this process. */
-import {
-  type HealthCheck,
-  loadTemplate,
-  startTemplates,
-} from "../../../src/apps/templates/index.ts";
+import type { HealthCheck } from "../../../src/apps/programs/index.ts";
+import { loadTemplate, startTemplates } from "../../../src/apps/templates/index.ts";
 import type { Client } from "../../../src/client/core/index.ts";
 import { Reporter } from "../../../src/client/rollouts/index.ts";
 import { Logger } from "../../../src/common/observe/index.ts";

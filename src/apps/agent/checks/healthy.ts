@@ -1,6 +1,6 @@
 /** The key `healthy` of a file: a check of the program that reads the file. */
 import { SerialQueue } from "../../../common/base/index.ts";
-import type { HealthCheck, Unhealthy } from "../../templates/index.ts";
+import type { HealthCheck, Unhealthy } from "../../programs/index.ts";
 import type { Setting } from "../setting.ts";
 import { attempt } from "./check.ts";
 import { probeOf } from "./probes.ts";
