@@ -39,7 +39,14 @@ export { Heap } from "./heap.ts";
 export { formatBytes } from "./go-bytes.ts";
 export { exponentialBounds, Histogram } from "./histogram.ts";
 export { IdMap } from "./id-map.ts";
-export { executableFileOf, executableRecordOf, isFileRecord } from "./values/file-records.ts";
+export {
+  executableFileOf,
+  executableRecordOf,
+  fileOfRecord,
+  isFileRecord,
+  recordPrefixOf,
+} from "./values/file-records.ts";
+export { withoutLineEnd } from "./values/line-end.ts";
 export { withoutFolderMarkers } from "./values/folder-markers.ts";
 export {
   isJsonNumber,

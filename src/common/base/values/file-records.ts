@@ -7,13 +7,28 @@
  * is how permissions, stages, history and backups carry it. Its value is empty and its key ends in
  * a slash, as with a folder marker, which many other programs skip. A record is no setting.
  */
+import { bytesToKey, concatBytes, textToBytes } from "../bytes.ts";
 
+const RECORD_START = "/.quord-";
 const EXECUTABLE = "/.quord-executable-1/";
 const ANY_RECORD = /\/\.quord-[a-z]+-\d+\/$/;
+const SLASH = 0x2f;
 
 /** Also true for a record of a kind or version that this program does not know. */
-export function isFileRecord(key: string): boolean {
-  return ANY_RECORD.test(key);
+export function isFileRecord(key: string | Uint8Array): boolean {
+  if (typeof key === "string") return ANY_RECORD.test(key);
+  return key.at(-1) === SLASH && ANY_RECORD.test(bytesToKey(key));
+}
+
+/** The key of the file that a record of any kind belongs to; undefined for any other key. */
+export function fileOfRecord(record: Uint8Array): Uint8Array | undefined {
+  if (!isFileRecord(record)) return undefined;
+  return record.subarray(0, bytesToKey(record).lastIndexOf(RECORD_START));
+}
+
+/** How all records of a file begin. Other keys may begin so too, which `fileOfRecord` tells. */
+export function recordPrefixOf(file: Uint8Array): Uint8Array {
+  return concatBytes([file, textToBytes(RECORD_START)]);
 }
 
 /** The key of the record which says that the file of `key` is executable. */
