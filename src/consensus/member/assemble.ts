@@ -391,7 +391,7 @@ function newSpaceParts(base: Base, { space, maintenance }: StorageParts): SpaceP
       if (isReplica()) return "replica";
       return base.leadership.isOwn ? "leader" : "follower";
     },
-    refuse: (cost) => spaceWaiters.release(cost),
+    release: (hopelessCost) => spaceWaiters.release(hopelessCost),
     // Writes depend on this work, so it must not queue behind lists.
     runSlices: (slices) => base.promptSlicer.run(slices),
   });

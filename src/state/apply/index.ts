@@ -20,7 +20,6 @@ export {
   QUOTA_BYTES_ADVISED_MAX,
   QUOTA_BYTES_DEFAULT,
   ROOMY_SHARE,
-  UNTOLD_QUOTA_FACTOR,
 } from "./quota.ts";
 export type { MemberChange } from "./member-change.ts";
 export { hasUnclearOrigin } from "./origin.ts";
@@ -34,6 +33,7 @@ export {
   type StateOptions,
 } from "./state.ts";
 export { storedIndexOf, storedTermOf } from "./stored-position.ts";
+export { untoldQuota } from "./stored-quota.ts";
 export { inspect, weightOf } from "./survey.ts";
 export { isReadOnly, isSerializable, Transaction } from "./txn.ts";
 export { TxnReply } from "./txn-reply.ts";

@@ -17,8 +17,6 @@ const KEY_VALUE_OVERHEAD = 256;
 
 /** A store that takes less than this share of its quota loses no history for space. */
 export const ROOMY_SHARE = 0.75;
-/** A larger quota that nobody tells, such as etcd's, is taken to be this many times the store. */
-export const UNTOLD_QUOTA_FACTOR = 2;
 
 type Sizes = Pick<Db, "sizeInPages" | "pageSize">;
 type FreePages = Pick<Db, "freePages" | "longestFreeRun">;
@@ -36,6 +34,11 @@ export class Quota {
   earlierBytes = 0;
   /** The largest quota of the other voters: `member/space/cluster-quota.ts`. */
   peerBytes = 0;
+  /**
+   * Whether the leader tells no quota, as etcd does. Such a leader keeps the store within its own
+   * quota, which may be larger, so all requests fit here.
+   */
+  isLeftToLeader = false;
 
   /**
    * `bytes` is the configured value: 0 means the default, a negative number no limit. With `free`,
@@ -63,7 +66,7 @@ export class Quota {
 
   /** Whether a request of this cost fits. A request of cost 0 always fits. */
   hasSpace(cost: number): boolean {
-    if (cost === 0 || this.usedBytes + cost < this.bytesMax) return true;
+    if (cost === 0 || this.isLeftToLeader || this.usedBytes + cost < this.bytesMax) return true;
     const { pageSize } = this.#db;
     if (this.#free === undefined || cost > this.#free.longestFreeRun * pageSize) return false;
     return this.usedBytes - this.#free.freePages * pageSize + cost < this.bytesMax;

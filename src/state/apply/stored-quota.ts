@@ -9,7 +9,7 @@ import { ProtoError, Reader, Writer } from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
 import type { Alarms } from "./alarms.ts";
-import { type Quota, ROOMY_SHARE, UNTOLD_QUOTA_FACTOR } from "./quota.ts";
+import { type Quota, ROOMY_SHARE } from "./quota.ts";
 
 const BUCKET = `${OWN_BUCKET_PREFIX}quota`;
 const KEY = textToBytes("bytes");
@@ -18,6 +18,8 @@ const VERSION = 1;
 const STORE_BYTES_MIN = 1024 * 1024;
 /** A burst of writes can carry a store to this many times its quota. */
 const BURST_FACTOR = 1.25;
+/** A larger quota that nobody tells, such as etcd's, is taken to be this many times the store. */
+const UNTOLD_FACTOR = 2;
 
 interface Parts {
   readonly store: Store;
@@ -29,15 +31,21 @@ interface Parts {
  * The quota that the file has had, in bytes; 0 if it is unknown. etcd stores none, and leaves a
  * stored one as it is, so the records can show a larger quota. Throws PageMiss.
  */
-export function readQuota(db: Db, { store, quota, alarms }: Parts): number {
+export function readQuota(db: Db, parts: Parts): number {
   const value = db.bucketNames().includes(BUCKET) ? db.bucket(BUCKET).get(KEY) : undefined;
-  const recordBytes = store.currentBytes + store.historyBytes;
   const storedBytes = quotaIn(value) ?? 0;
-  // etcd raises the alarm when a burst exceeds its quota.
+  return Math.max(storedBytes, untoldQuota(parts, storedBytes));
+}
+
+/**
+ * The quota for a store whose records cannot have grown under any known quota, in bytes; else 0.
+ * Without a stored quota, the store is taken for etcd's, which raises the alarm after a burst.
+ */
+export function untoldQuota({ store, quota, alarms }: Parts, storedBytes = 0): number {
+  const recordBytes = store.currentBytes + store.historyBytes;
   const factor = storedBytes > 0 || alarms.hasNoSpace ? BURST_FACTOR : 1;
-  const knownBytes = Math.max(storedBytes, quota.configuredBytes);
-  const isBeyond = recordBytes > Math.max(STORE_BYTES_MIN, factor * knownBytes);
-  return isBeyond ? UNTOLD_QUOTA_FACTOR * recordBytes : storedBytes;
+  const possibleBytes = factor * Math.max(storedBytes, quota.bytesMax);
+  return recordBytes > Math.max(STORE_BYTES_MIN, possibleBytes) ? UNTOLD_FACTOR * recordBytes : 0;
 }
 
 /**

@@ -1,16 +1,14 @@
-import { ROOMY_SHARE, type State, UNTOLD_QUOTA_FACTOR } from "../../../state/apply/index.ts";
+import { ROOMY_SHARE, type State, untoldQuota } from "../../../state/apply/index.ts";
 import type { BasicLogger, NetworkPort, TimePort } from "../ports.ts";
 import type { SpaceGauge } from "./space-gauge.ts";
 
 /** The other voters are first asked when the file takes this share of the configured quota. */
 const ASKING_SHARE = 1 / 2;
 const ASK_INTERVAL_MS = 5000;
-/** With less of its quota in use, a follower has no reason to compact. */
-const FULL_SHARE = 0.95;
 
 export interface ClusterQuotaOptions {
   readonly memberId: bigint;
-  readonly state: Pick<State, "quota" | "members" | "alarms">;
+  readonly state: Pick<State, "quota" | "members" | "alarms" | "store">;
   readonly leadership: { readonly leader: bigint };
   readonly space: Pick<SpaceGauge, "fileBytes" | "inUseBytes">;
   readonly network: Pick<NetworkPort, "activeSince" | "version">;
@@ -44,26 +42,24 @@ export class ClusterQuota {
   async update(): Promise<void> {
     const { memberId, state, space, network } = this.#options;
     const { quota, members } = state;
-    if (space.fileBytes < ASKING_SHARE * quota.configuredBytes && quota.peerBytes === 0) return;
+    if (space.fileBytes < ASKING_SHARE * quota.configuredBytes && this.#peers.size === 0) return;
     const voters = members.list().filter(({ id, isLearner }) => id !== memberId && !isLearner);
     const connected = voters.filter(({ id }) => network.activeSince(id) !== undefined);
     await Promise.all(connected.map(({ id }) => this.#refreshed(id).firstAsked));
     quota.peerBytes = Math.max(0, ...voters.map(({ id }) => this.#peers.get(id)?.quotaBytes ?? 0));
-    this.#inferQuotaOfLeader();
+    this.#followLeader();
     this.#warnOfSmallQuota();
   }
 
-  /**
-   * etcd tells no quota, but raises the alarm when its file reaches it. So if this member is full
-   * before such a leader, the leader has a larger quota, and keeps the store within that.
-   */
-  #inferQuotaOfLeader(): void {
-    const { state, space, leadership } = this.#options;
-    const { quota, alarms } = state;
+  /** After a leader that tells no quota, the store is judged as it is at a start on etcd's file. */
+  #followLeader(): void {
+    const { state, leadership } = this.#options;
+    const { quota } = state;
+    if (leadership.leader === 0n) return;
     const isUntold = this.#peers.get(leadership.leader)?.quotaBytes === 0;
-    const isFull = space.inUseBytes >= FULL_SHARE * quota.configuredBytes;
-    if (isUntold && isFull && !alarms.hasNoSpace)
-      quota.earlierBytes = Math.max(quota.earlierBytes, UNTOLD_QUOTA_FACTOR * space.inUseBytes);
+    if (quota.isLeftToLeader && !isUntold)
+      quota.earlierBytes = Math.max(quota.earlierBytes, untoldQuota(state));
+    quota.isLeftToLeader = isUntold;
   }
 
   #refreshed(id: bigint): Peer {
@@ -85,9 +81,11 @@ export class ClusterQuota {
 
   #warnOfSmallQuota(): void {
     const { state, space, logger } = this.#options;
-    const { configuredBytes, bytesMax } = state.quota;
-    const isTooSmall = space.inUseBytes >= ROOMY_SHARE * configuredBytes;
-    if (this.#hasWarned || bytesMax === configuredBytes || !isTooSmall) return;
+    const { configuredBytes, bytesMax, isLeftToLeader } = state.quota;
+    const share = space.inUseBytes / configuredBytes;
+    const isTooSmall =
+      bytesMax > configuredBytes ? share >= ROOMY_SHARE : isLeftToLeader && share > 1;
+    if (this.#hasWarned || !isTooSmall) return;
     this.#hasWarned = true;
     logger.warn("--quota-backend-bytes is too small for the store; using a larger quota", {
       "quota-backend-bytes": configuredBytes,

@@ -51,12 +51,20 @@ for (const role of ["leader", "follower"] as const) {
 }
 
 testWith({ size: 3, flags: [QUOTA_FLAG] })(
-  "a follower of etcd keeps its quota while the store fits",
+  "a follower of etcd keeps its quota in a full store, also when it takes over",
   async (cluster) => {
-    const { leader, follower } = cluster;
+    const { leader, follower, servers, sleep } = cluster;
     hideQuota(leader);
-    await write(cluster, 88, (i) => `key ${i}`);
-    assert.equal(follower.member.state.quota.bytesMax, QUOTA_BYTES);
+    for (let i = 0; follower.member.db.inUseBytes < 0.95 * QUOTA_BYTES; i++)
+      assert.equal(await write(cluster, 1, () => `key ${i}`), 1);
+    await sleep(1000);
+    await leader.call(RPC.Maintenance.MoveLeader, { targetID: follower.id });
+    await sleep(6000);
+    for (const server of servers) {
+      assert.equal(server.member.state.quota.bytesMax, QUOTA_BYTES);
+      assert.deepEqual(server.logged(TOO_SMALL), []);
+    }
+    assert.ok((await write(cluster, 10, (i) => `more ${i}`)) < 10, "the quota holds");
   },
 );
 

@@ -24,8 +24,8 @@ export interface LowSpaceCompactorOptions {
   readonly role: () => Situation["role"];
   /** Resolves to undefined, or to the error. */
   readonly compact: (revision: number) => Promise<Failure | undefined>;
-  /** Refuses the waiting writes that cost this much or more. */
-  readonly refuse: (cost: number) => void;
+  /** Lets the waiting writes go on that fit, and refuses those that cost `hopelessCost` or more. */
+  readonly release: (hopelessCost?: number) => void;
   readonly runSlices: (slices: Slices<number | undefined>) => Promise<number | undefined>;
   readonly every: (ms: number, work: () => void) => void;
   readonly spawn: (work: Promise<unknown>) => void;
@@ -97,7 +97,7 @@ export class LowSpaceCompactor {
   }
 
   async #check(): Promise<void> {
-    const { space, maintenance, clusterQuota, refuse } = this.#options;
+    const { space, maintenance, clusterQuota, release } = this.#options;
     if (!space.isShort) this.#hasWarned = false;
     const fits = space.fileBytes < space.quotaBytes && !space.isAlarmed && !space.isAwaited;
     if (fits) this.#gapBytes = 0;
@@ -106,10 +106,11 @@ export class LowSpaceCompactor {
     if (kind !== "compact" && kind !== "refuse") return;
     // Neither can be undone, so both are decided again with sizes and quotas that are up to date.
     await Promise.all([maintenance.settled(), clusterQuota.update()]);
+    release();
     const plan = this.#plan();
     if (plan.kind === "compact") return this.#compact(plan);
     if (plan.kind !== "refuse") return;
-    if (space.isAwaited) refuse(space.awaitedBytes);
+    if (space.isAwaited) release(space.awaitedBytes);
     if (space.isAlarmed) this.#warn();
   }
 
