@@ -46,6 +46,11 @@ export {
   isFileRecord,
   recordPrefixOf,
 } from "./values/file-records.ts";
+export {
+  isProgressRecord,
+  progressRecordOf,
+  revisionBeforeParts,
+} from "./values/progress-records.ts";
 export { withoutLineEnd } from "./values/line-end.ts";
 export { withoutFolderMarkers } from "./values/folder-markers.ts";
 export {
