@@ -9,9 +9,10 @@ import {
 } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
+import { runReload } from "../programs/index.ts";
 import { Batch, type Readings } from "./batch.ts";
 import type { FileChange, FileState } from "./disk/target.ts";
-import type { Change, TargetError } from "./group.ts";
+import { type Change, TargetError } from "./group.ts";
 import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
 
@@ -61,15 +62,23 @@ export async function renderOnce(
   }
   const hasRestored = outcomes.some((it) => it.kind === "failed" && it.changes.length > 0);
   if (!isDryRun && !skipsReload && (errors.length < outcomes.length || hasRestored)) {
-    await batch
-      .awaitingReload()
-      .then((files) => batch.reload(files))
-      .catch((error: TargetError) => errors.push(error));
+    await reload(batch, signal).catch((error: TargetError) => errors.push(error));
   }
   if (errors.length === 0) return;
   throw new Error(
     readableLines(errors.map(({ target, message }) => `${target}: ${message}`).join("\n")),
   );
+}
+
+/** Runs a pending reload. Rejects with `TargetError`. */
+async function reload(batch: Batch, signal: AbortSignal | undefined): Promise<void> {
+  const files = await batch.awaitingReload();
+  const first = files[0]?.loaded;
+  if (first === undefined) return;
+  const settings = files.map(({ loaded }) => loaded.options);
+  const failure = await runReload(settings, { signal, masked: (output) => batch.masked(output) });
+  if (failure !== undefined) throw new TargetError(first, failure.message);
+  await batch.groupOf(first).noteReloaded(files);
 }
 
 /** Waits for all inputs. Those that are not ready in time count as lacking. */
