@@ -4,11 +4,11 @@ import { selectionProblem } from "../../client/rollouts/index.ts";
 import { errnoText } from "../../common/base/index.ts";
 import { isSameFile, ownerOf, readFileNow } from "../../common/files/index.ts";
 import { ALL_SERVICES, type Mounted, Template, type Texts } from "../language/index.ts";
+import type { HealthCheck } from "../programs/index.ts";
 import { COPY_KEY, copyFolder, fromFile, fromSourceKey, type Maker } from "./contents.ts";
 import { FileTarget } from "./disk/file.ts";
 import { FolderTarget } from "./disk/folder.ts";
 import type { Target } from "./disk/target.ts";
-import type { HealthCheck } from "./health.ts";
 
 /** One template, as docs/reference/templates.md describes it. */
 export interface TemplateOptions {
