@@ -7,12 +7,16 @@ export const deploy = define({
 Gives a file, or all files of a folder, to the machines that follow the keys:
 first to one machine, then batch by batch. Each machine must show that it has
 the files, and has been healthy for --hold without a break. The keys change
-last, in one transaction. If a machine fails, all go back to the keys. That
-stops if it breaks a healthy machine.
+last. If a machine fails, all go back to the keys. That stops if it breaks a
+healthy machine.
 
-Before it writes, the command parses the files, asks the policies, shows the
-differences and the batches, and asks. The file "-" is standard input. The
-prefix of a folder ends in a slash. .git and editors' backups are left out.
+Before it writes, the command parses the changed files, asks the policies, shows
+the differences and the batches, and asks. The file "-" is standard input.
+
+The prefix of a folder ends in a slash. The machines get what a checkout has,
+with executable bits, and with links followed. Files that Git ignores, editors'
+backups and this command's credentials are left out. A folder that Git ignores
+is taken whole. Patterns are written as in .gitignore, with commas between.
 
 Agents take part with "stages: true". Other machines get the files together,
 when the keys change. Until then the files wait in a stage, which stays open

@@ -1,7 +1,7 @@
 /** Gets the wanted values of `deploy`: from a file, from a folder, or from an earlier revision. */
-import { join } from "node:path";
-import { formatBytes, quoteText } from "../../../common/base/index.ts";
-import { type Advice, EXIT } from "../../../common/command-line/index.ts";
+import { stat } from "node:fs/promises";
+import { quoteText } from "../../../common/base/index.ts";
+import { EXIT } from "../../../common/command-line/index.ts";
 import type { Point } from "../../../common/points/index.ts";
 import { type Client, kv } from "../../../client/core/index.ts";
 import { resolveTarget } from "../../../client/history/index.ts";
@@ -10,48 +10,30 @@ import { pairsByKey, selectionOf } from "../../../client/rollouts/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { historyOf, reasonOf, revisionOf } from "../points.ts";
 import { readDeployFile } from "./file.ts";
-import { FolderError, listFolder } from "./folder.ts";
-import { commandLine, fail, namesOf } from "./messages.ts";
+import { type Folder, readFolder } from "./folder/read.ts";
+import { commandLine, fail } from "./messages.ts";
+import type { Task } from "./task.ts";
 
-/** Only the changed files must fit into one request, but all are held in memory. */
-const FOLDER_BYTES_MAX = 256 * 2 ** 20;
+/** The wanted keys. Only a folder on the disk leaves something out. */
+export type Wanted = Folder;
 
-/** The value of each key. */
-export type Files = ReadonlyMap<string, Uint8Array>;
+function wantedOf(files: Wanted["files"]): Wanted {
+  return { files, leftOut: [], keeps: () => false };
+}
 
-/** `name` is a key, or a prefix that ends in a slash. Throws `Exit`. */
-export async function readFiles(ctl: Ctl, name: string, path: string): Promise<Files> {
-  if (!name.endsWith("/")) return new Map([[name, await readDeployFile(ctl, name, path)]]);
-  const refuse = (advice: Advice): never => fail(ctl, advice, EXIT.invalidInput);
-  const { files: names, leftOut } = await listFolder(path).catch((error: unknown) => {
-    if (!(error instanceof FolderError)) throw error;
-    return refuse([error.message, "Nothing was deployed."]);
-  });
-  if (names[0] === "") {
-    refuse([
-      `${quoteText(name)} ends in a slash, so it needs a folder, but ${quoteText(path)} is a file`,
-      "Name the file's key, or its folder:",
-      commandLine(ctl, "deploy", [`${name}KEY`, path]),
-    ]);
-  }
-  // With --prune, a checkout that has failed would delete all keys.
-  if (names.length === 0)
-    refuse([`${quoteText(path)} has no file`, "Check the command that should have filled it."]);
-  const others = leftOut.filter((one) => !/(?:^|\/)\.git[a-z]*$/.test(one));
-  if (others.length > 0 && ctl.format === "simple") ctl.err(`Left out: ${namesOf(others)}\n`);
-  const files = new Map<string, Uint8Array>();
-  let bytes = 0;
-  for (const one of names) {
-    const file = await readDeployFile(ctl, name + one, join(path, one), { mayBeEmpty: true });
-    files.set(name + one, file);
-    bytes += file.length;
-    if (bytes > FOLDER_BYTES_MAX)
-      refuse([
-        `${quoteText(path)} has more than ${formatBytes(FOLDER_BYTES_MAX)}`,
-        "Name a smaller folder.",
-      ]);
-  }
-  return files;
+/** `path` is the task's file or folder. Throws `Exit`. */
+export async function readFiles(ctl: Ctl, task: Task, path: string): Promise<Wanted> {
+  const { name } = task;
+  if (!name.endsWith("/"))
+    return wantedOf(new Map([[name, await readDeployFile(ctl, name, path)]]));
+  const found = await stat(path).catch(() => undefined);
+  if (found?.isFile() !== true) return readFolder(ctl, task, path);
+  const advice = [
+    `${quoteText(name)} ends in a slash, so it needs a folder, but ${quoteText(path)} is a file`,
+    "Name the file's key, or its folder:",
+    commandLine(ctl, "deploy", [`${name}KEY`, path]),
+  ] as const;
+  return fail(ctl, advice, EXIT.invalidInput);
 }
 
 /**
@@ -63,7 +45,7 @@ export async function earlierFiles(
   client: Client,
   name: string,
   point: Point,
-): Promise<Files> {
+): Promise<Wanted> {
   const [source, range] = [historyOf(ctl, client), rangeOfSelection(selectionOf(name))];
   const revision = await revisionOf(ctl, client, point, range, resolveTarget);
   const pairsAt = (at: number): ReturnType<typeof pairsByKey> =>
@@ -79,7 +61,7 @@ export async function earlierFiles(
     // A key with a lease needs no file, since it is never pruned.
     if (wanted?.lease === 0n) files.set(key, wanted.value);
   }
-  if (files.size > 0 && revision > 0) return files;
+  if (files.size > 0 && revision > 0) return wantedOf(files);
   const why =
     earlier.size > 0 && revision > 0
       ? "belongs to a lease"

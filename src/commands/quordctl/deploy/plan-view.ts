@@ -1,11 +1,17 @@
 /** What `deploy` shows before it asks. */
-import { formatDuration, quoteText } from "../../../common/base/index.ts";
+import {
+  anyTextToBytes,
+  formatDuration,
+  quoteText,
+  readableKey,
+} from "../../../common/base/index.ts";
 import type { Advice } from "../../../common/command-line/index.ts";
 import type { Plan } from "../../../client/deploys/index.ts";
 import { kindOf } from "../../../client/history/index.ts";
 import type { StagedFile } from "../../../client/rollouts/index.ts";
 import { changeView, valueDiff } from "../../changes/index.ts";
 import type { AnswerView } from "../printers/view.ts";
+import { type FileChange, fileChangesOf, fileKeysOf, modeLines } from "./file-changes.ts";
 import { counted, namesOf, problemLines } from "./messages.ts";
 import { changeOf } from "./stage-view.ts";
 import type { Task } from "./task.ts";
@@ -23,7 +29,13 @@ export function filesView(task: Task, files: readonly StagedFile[], hex: boolean
   return {
     simple: (page) => {
       if (files.length === 0) page.line(`${quoteText(name)} ${already}.`);
-      for (const file of files) changeView(changeOf(file), { hex, keysOnly }).simple(page);
+      for (const change of fileChangesOf(files)) {
+        const { key, content } = change;
+        const isMarker = key.endsWith("/") && (content?.staged ?? content?.present)?.length === 0;
+        if (content === undefined) page.line(`changed ${readableKey(anyTextToBytes(key))}`);
+        else changeView(changeOf(content), { hex, keysOnly: keysOnly || isMarker }).simple(page);
+        for (const line of modeLines(change)) page.line(`  ${line}`);
+      }
     },
   };
 }
@@ -33,10 +45,13 @@ export function filesJson(
   files: readonly StagedFile[],
   hex: boolean,
 ): object[] {
-  return files.map((file) => ({
-    key: file.key,
-    change: kindOf(changeOf(file)),
-    diff: keysOnly ? undefined : valueDiff(changeOf(file), hex),
+  const diffOf = ({ content }: FileChange): string[] =>
+    content ? valueDiff(changeOf(content), hex) : [];
+  return fileChangesOf(files).map((change) => ({
+    key: change.key,
+    change: change.content ? kindOf(changeOf(change.content)) : "changed",
+    executable: change.isExecutable,
+    diff: keysOnly ? undefined : diffOf(change),
   }));
 }
 
@@ -64,7 +79,7 @@ export function planJson(task: Task, plan: Plan, hex: boolean): object {
     batches,
     skipped: stage.skipped,
     unstaged,
-    unfollowed,
+    unfollowed: fileKeysOf(unfollowed),
     failed,
     pace: stage.pace,
     diff: only && !task.keysOnly ? valueDiff(changeOf(only), hex) : undefined,
@@ -86,7 +101,7 @@ function planLines(plan: Plan): string[] {
     lines.push(...problemLines(failed).map((line) => `  ${line}`));
   }
   if (isTrial) return [...lines, "This is a trial: no key changes."];
-  if (unfollowed.length > 0) lines.push(`Tried by no machine: ${namesOf(unfollowed)}`);
+  if (unfollowed.length > 0) lines.push(`Tried by no machine: ${namesOf(fileKeysOf(unfollowed))}`);
   if (skipped.length > 0) lines.push(`Skipped, until the keys change: ${namesOf(skipped)}`);
   if (unstaged.length > 0) {
     lines.push(`Together when the keys change, as they take no stages: ${namesOf(unstaged)}`);
@@ -113,6 +128,6 @@ export function questionOf(plan: Plan): string {
   const count = named.length + batches.flat().length;
   if (plan.stagedFailures.length > 0) return "Take the machines back to the keys?";
   if (isTrial) return `Stage the change on ${counted(count)}?`;
-  if (batches.length === 0) return `Change ${counted(plan.files.length, "key")}?`;
+  if (batches.length === 0) return `Change ${counted(fileChangesOf(plan.files).length, "key")}?`;
   return `Deploy to ${counted(count)}, in ${counted(batches.length, "batch", "batches")}?`;
 }

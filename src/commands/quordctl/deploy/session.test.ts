@@ -1,18 +1,19 @@
 /** `quordctl deploy` and the stages of `quordctl rollout`, against a real member. */
 import assert from "node:assert/strict";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { PassThrough } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { PATIENT, startFixture } from "../../../../test/lib/clients/fixture.ts";
 import { freshDir } from "../../../../test/lib/processes.ts";
 import { until } from "../../../../test/lib/until.ts";
-import { bytesToText } from "../../../common/base/index.ts";
+import { bytesToText, executableRecordOf } from "../../../common/base/index.ts";
 import type { api, Init } from "../../../wire/proto/index.ts";
 import { Client } from "../../../client/core/index.ts";
 import { useVirtualTime } from "../../../common/timers/testkit.ts";
 import type { TestOptions } from "../../../server/embedded/index.ts";
 import { Machine, type MachineOptions } from "../../../client/deploys/machine.testkit.ts";
 import { main } from "../main.ts";
+import { repositoryOf, writeTree } from "./folder/testkit.ts";
 
 const KEY = "shop/app.yaml";
 const [OLD, NEW, BAD] = ["workers: 1\n", "workers: 2\n", "workers: bad\n"];
@@ -511,6 +512,70 @@ test("one bad file, or no file, refuses the folder", async (t) => {
   assertHas(await deploy("--yes"), "3 Error:", "has no file");
 });
 
+test("one flag, which the refusal names, lets all files go that do not parse", async (t) => {
+  const { deploy, save, dir } = await startFolder(t);
+  writeTree(dir, { "d/a,[b].json": "{ // c\n}", "routes.yml": 'a: "{{ env "A" }}"' });
+  const [flag] = /--\S+/.exec(await deploy("--yes"))!;
+  assert.equal(flag, "--no-parse='/d/a??b?.json,/routes.yml'");
+  assertHas(await deploy(`--hold=1s --yes ${flag.replaceAll("'", "")}`), "0 ", "Deployed");
+  save("new.conf", "z");
+  assertHas(await deploy("--hold=1s --yes"), "0 changed shop/new.conf Batch", "Deployed");
+});
+
+test("a new empty file passes, as do templates and JSON that is known to have comments", async (t) => {
+  const { deploy, save, dir } = await startFolder(t);
+  const dialects = { "templates/a.yaml": "{{- if .a }}\na: 1", "tsconfig.json": "{ // c\n}" };
+  writeTree(dir, { "dev.yml": "", "a.json": "\n", ...dialects });
+  assert.match(await deploy("--dry-run"), /^0 /);
+  save("app.yaml", "");
+  save("templates/b.yaml", "a: [");
+  const refusal = ["is empty", "not valid YAML", "--no-parse=/app.yaml,/templates/b.yaml"];
+  assertHas(await deploy("--dry-run"), "3 Error:", ...refusal);
+});
+
+test("a build's output in a folder that Git only keeps is not taken for an empty folder", async (t) => {
+  const { said } = await startFolder(t);
+  const dir = repositoryOf({ "out/.gitignore": "*\n!.gitignore" }, { "out/a.conf": "x" });
+  const line = `deploy shop/ ${dir}/out --dry-run`;
+  assertHas(await said(line), "3 Error:", "but those that Git ignores", "--include='*'");
+  assertHas(await said(`${line} --include=*`), "0 ", "added shop/a.conf");
+});
+
+test("the command's password never goes, under whatever name", async (t) => {
+  const password = "a-long-password";
+  const { said, join, client } = await start(t, "", {
+    users: { root: "pw", ci: { password, readWrite: ["shop/", "rollout-"] } },
+  });
+  await join("web1", {}, "shop/");
+  const secrets = { copy: `${password}\n`, "ci.env": `export ETCDCTL_USER="ci:${password}"\n` };
+  const dir = writeTree(freshDir(), { "app.yaml": NEW, ...secrets });
+  const deploy = () => said(`--user=ci:${password} deploy shop/ ${dir} --hold=1s --yes`);
+  assertHas(
+    await deploy(),
+    "0 ",
+    "credentials of this command (2 files): ci.env, copy",
+    "Deployed",
+  );
+  assert.equal((await client.range({ prefix: "shop/" }).toArray()).length, 1);
+  writeTree(dir, { "app.yaml": `password: ${password}` });
+  assertHas(await deploy(), "3 Error:", 'app.yaml" has the credentials');
+});
+
+test("a mode and an empty folder become keys, and the plan shows no record", async (t) => {
+  const { deploy, client, dir } = await startFolder(t);
+  writeTree(dir, { "run.json": "#!", "conf.d/": "" });
+  const first = await deploy("--no-parse=run.json --hold=1s --yes");
+  assertHas(first, "0 ", "added shop/conf.d/ ", "added shop/run.json (becomes executable)");
+  assert.doesNotMatch(first, /\.quord-/);
+  const record = executableRecordOf("shop/run.json");
+  for (const key of [record, "shop/conf.d/"]) assert.equal((await client.get(key))?.text, "");
+  chmodSync(`${dir}/run.json`, 0o644);
+  const drift = JSON.parse((await deploy("--dry-run --exit-code -w=json")).slice("7 ".length));
+  assert.deepEqual(drift.changes, [{ key: "shop/run.json", change: "changed", executable: false }]);
+  assertHas(await deploy("--hold=1s --yes"), "0 changed shop/run.json (stops being executable)");
+  assert.equal(await client.get(record), undefined);
+});
+
 test("--to deploys an earlier state, and the preview of a rollback names it", async (t) => {
   const { deploy, said, web1, before } = await startFolder(t);
   await deploy("--hold=1s --yes");
@@ -552,6 +617,8 @@ test("what a checkout has not fetched is neither deployed nor pruned", async (t)
   const { deploy, save, dir } = await startFolder(t);
   save("store.p12", `version https://git-lfs.github.com/spec/v1\noid sha256:4d7a\nsize 12\n`);
   assertHas(await deploy("--dry-run"), "3 Error:", "store.p12", "git lfs pull");
+  save("store.p12", "\0GITCRYPT\0x");
+  assertHas(await deploy("--dry-run"), "3 Error:", "store.p12", "git-crypt unlock");
   rmSync(`${dir}/store.p12`);
   mkdirSync(`${dir}/common`);
   assert.match(await deploy("--dry-run"), /^0 /);

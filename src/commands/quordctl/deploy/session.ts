@@ -1,6 +1,7 @@
 /**
  * The course of one `quordctl deploy`; `client/deploys` does the work. `task.ts` reads the command
- * line, and `files.ts` the wanted values, with `folder.ts` and `file.ts`. `plan-view.ts` shows the plan, and `display.ts` the progress. `refusals.ts`,
+ * line, and `files.ts` the wanted values, with `folder/` and `file.ts`. `syntax.ts` parses the changed
+ * files. `plan-view.ts` shows the plan, and `display.ts` the progress. `refusals.ts`,
  * `permissions.ts` and `endings.ts` word the last message, with the parts in `messages.ts`.
  * `rollout-view.ts` and `stage-view.ts` also serve `quordctl rollout`, and `stage-notes.ts` serves
  * `history` and `rollback`.
@@ -23,16 +24,18 @@ import {
   type Outcome,
   type Plan,
   Refused,
+  type Request,
   StageEnded,
 } from "../../../client/deploys/index.ts";
-import { openStages, type Stage } from "../../../client/rollouts/index.ts";
+import { openStages, type Stage, type StagedFile } from "../../../client/rollouts/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { aborted, interrupts } from "../interrupts.ts";
 import { isYes } from "../line-reader.ts";
 import { reasonOf } from "../rollback/failures.ts";
 import { Display } from "./display.ts";
 import { deletedAdvice, endedAdvice, endingOf, type Phase, stateLines } from "./endings.ts";
-import { earlierFiles, type Files, readFiles } from "./files.ts";
+import { earlierFiles, readFiles, type Wanted } from "./files.ts";
+import { keptAdvice, keptKeys, leftOutLines } from "./folder/notes.ts";
 import { counted, fail, oneLine, say } from "./messages.ts";
 import { NEEDS_USER, permissionAdvice } from "./permissions.ts";
 import {
@@ -46,15 +49,16 @@ import {
 import { refusalAdvice, skipWarning } from "./refusals.ts";
 import { rolloutView } from "./rollout-view.ts";
 import { stageJson, stageLines, waysOutOf } from "./stage-view.ts";
+import { syntaxAdvice } from "./syntax.ts";
 import { EXIT_DRIFT, type Task } from "./task.ts";
 
 /** Throws `Exit`. */
 export async function runTask(ctl: Ctl, task: Task): Promise<void> {
   const { name, path, to } = task;
-  const read = path === undefined ? undefined : await readFiles(ctl, name, path);
+  const read = path === undefined ? undefined : await readFiles(ctl, task, path);
   const client = await ctl.connect(undefined, { isQuiet: true });
-  const files = to ? await earlierFiles(ctl, client, name, to.point) : read;
-  await new Session(ctl, client, task).run(files);
+  const wanted = to ? await earlierFiles(ctl, client, name, to.point) : read;
+  await new Session(ctl, client, task).run(wanted);
 }
 
 class Session {
@@ -80,11 +84,11 @@ class Session {
     this.#deployment = new Deployment(client, { name: task.name, timeoutMs, signal, onEvent });
   }
 
-  async run(files: Files | undefined): Promise<void> {
+  async run(wanted: Wanted | undefined): Promise<void> {
     try {
       if (this.#task.isAbort) await this.#abort();
-      else if (this.#task.tellsDrift) await this.#tellDrift(files!);
-      else await this.#deploy(files);
+      else if (this.#task.tellsDrift) await this.#tellDrift(wanted!);
+      else await this.#deploy(wanted);
     } catch (error) {
       this.#display.stop();
       if (error instanceof Exit) throw error;
@@ -94,10 +98,32 @@ class Session {
     }
   }
 
+  #requestOf(wanted: Wanted | undefined): Request {
+    return { ...this.#task.request, files: wanted?.files, keeps: wanted?.keeps };
+  }
+
+  /** Throws `Exit` if a changed file does not parse. The state of an earlier revision always may go. */
+  #checkSyntax(changes: readonly StagedFile[]): void {
+    const { path } = this.#task;
+    const advice = path === undefined ? undefined : syntaxAdvice(this.#task, path, changes);
+    if (advice !== undefined) fail(this.#ctl, advice, EXIT.invalidInput);
+  }
+
+  /** Says which files are left out, and returns that as fields of a JSON event. */
+  async #tellLeftOut(wanted: Wanted | undefined): Promise<object> {
+    if (wanted === undefined || !this.#task.name.endsWith("/")) return {};
+    const kept = await keptKeys(this.#read, this.#task, wanted);
+    for (const line of leftOutLines(wanted.leftOut)) this.#display.line(line);
+    this.#warn(keptAdvice(kept));
+    return { leftOut: wanted.leftOut, kept };
+  }
+
   /** Asks no machine, so that one which is down does not hide the answer. */
-  async #tellDrift(wanted: Files): Promise<void> {
+  async #tellDrift(wanted: Wanted): Promise<void> {
     const [ctl, task] = [this.#ctl, this.#task];
-    const { files } = await this.#deployment.compare({ ...task.request, files: wanted });
+    const { files } = await this.#deployment.compare(this.#requestOf(wanted));
+    this.#checkSyntax(files);
+    const leftOut = await this.#tellLeftOut(wanted);
     const { stages } = await openStages(this.#read, task.name);
     if (ctl.format === "simple") ctl.show(filesView(task, files, ctl.flags.hex));
     for (const line of stages.flatMap(stageLines)) this.#display.line(line);
@@ -108,17 +134,23 @@ class Session {
       drift,
       changes,
       stages: stages.map(stageJson),
+      ...leftOut,
     });
     if (drift) throw new Exit(EXIT_DRIFT);
   }
 
-  async #deploy(files: Files | undefined): Promise<void> {
+  async #deploy(wanted: Wanted | undefined): Promise<void> {
     const [ctl, task] = [this.#ctl, this.#task];
+    const request = this.#requestOf(wanted);
+    // The plan waits for the machines, and a slip in a file should be told at once.
+    if (task.path !== undefined) this.#checkSyntax((await this.#deployment.compare(request)).files);
+    const leftOut = await this.#tellLeftOut(wanted);
     // A mistyped name in --skip may be why the plan is refused, so its warning comes first.
     this.#warn(await skipWarning(this.#read, task));
-    const plan = await this.#deployment.plan({ ...task.request, files });
+    const plan = await this.#deployment.plan(request);
     if (plan.isOpen) this.#foundStage = plan.stage;
-    if (ctl.format === "json") this.#display.json("plan", planJson(task, plan, ctl.flags.hex));
+    if (ctl.format === "json")
+      this.#display.json("plan", { ...planJson(task, plan, ctl.flags.hex), ...leftOut });
     else ctl.show(planView(task, plan, ctl.flags.hex));
     const failedTrial = failedTrialAdvice(plan);
     if (failedTrial !== undefined && task.isDryRun) fail(ctl, failedTrial);

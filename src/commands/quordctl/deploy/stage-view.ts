@@ -13,6 +13,7 @@ import {
 } from "../../../client/rollouts/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { readableTime } from "../printers/age.ts";
+import { fileChangesOf, fileKeysOf, modeLines } from "./file-changes.ts";
 import { counted, namesOf, oneLine, problemLines, stageWays } from "./messages.ts";
 
 /** The list of machines should not scroll away. `deploy --continue --dry-run` shows all lines. */
@@ -31,13 +32,15 @@ export interface ShownStage {
 /** The clocks of two machines may differ, so the age is at least 0. */
 const ageOf = ({ openedAt }: Stage): string => readableTime(Math.max(0, Date.now() - openedAt));
 
+const changedKeysOf = ({ changes }: Stage): string[] => fileKeysOf(changes.map(({ key }) => key));
+
 const machinesOf = ({ batches }: Stage): string => namesOf(batches.flat()) || "no machine";
 
 export function stageSentences(shown: ShownStage): [string, ...string[]] {
   const { stage, overtaken = [], failures = [] } = shown;
   const isFolder = stage.name.endsWith("/");
   const facts = [
-    isFolder && `It changes: ${namesOf(stage.changes.map(({ key }) => key))}`,
+    isFolder && `It changes: ${namesOf(changedKeysOf(stage))}`,
     stage.note !== undefined && `Its note: ${oneLine(stage.note)}`,
     `${isFolder ? "Its files are" : "Its file is"} for: ${machinesOf(stage)}`,
     ...problemLines(failures).map((line) => `It has failed on ${line}`),
@@ -72,7 +75,7 @@ export function stageJson({ stage, overtaken, failures, diff }: ShownStage): obj
     key: name,
     opened: new Date(openedAt).toISOString(),
     base: name.endsWith("/") ? undefined : changes[0]!.base,
-    changes: changes.map(({ key }) => key),
+    changes: changedKeysOf(stage),
     note,
     machines: batches.flat(),
     overtaken,
@@ -98,9 +101,11 @@ export async function stageDiff(read: Read, open: OpenStage, hex: boolean): Prom
     if (file.staged === undefined && !file.isDelete) return [TAMPERED];
     return file.present || file.staged ? valueDiff(changeOf(file), hex) : [];
   };
-  const lines = (await filesOfStage(read, open)).flatMap((file) =>
-    open.stage.name.endsWith("/") ? [`${oneLine(file.key)}:`].concat(linesOf(file)) : linesOf(file),
-  );
+  const lines = fileChangesOf(await filesOfStage(read, open)).flatMap((change) => [
+    ...(open.stage.name.endsWith("/") ? [`${oneLine(change.key)}:`] : []),
+    ...(change.content ? linesOf(change.content) : []),
+    ...modeLines(change),
+  ]);
   const hidden = lines.length - DIFF_LINES_MAX;
   if (hidden <= 0) return lines;
   return [...lines.slice(0, DIFF_LINES_MAX), `(${counted(hidden, "more line")})`];

@@ -25,6 +25,10 @@ const NOTE_CHARS_MAX = 1000;
 
 export const DEPLOY_FLAGS = {
   prune: boolFlag("delete the keys of the prefix that have no file"),
+  include: stringsFlag("patterns of files to take although Git ignores them", []),
+  exclude: stringsFlag("patterns of files to leave out; their keys stay", []),
+  "no-parse": stringsFlag("patterns of files that only their program can read", []),
+  "in-parts": boolFlag("let a change that is too large take several transactions"),
   note: stringFlag("store this text with the change, such as the commit's name"),
   to: stringFlag("deploy the state of a revision or a time, and no file"),
   min: uintFlag("how many machines must take stages", 1),
@@ -49,6 +53,8 @@ export interface Task {
   readonly name: string;
   /** Of a file or a folder. Undefined for `--to`, `--continue` and `--abort`. */
   readonly path: string | undefined;
+  /** As in a `.gitignore`, for paths within the folder, or for the name of the one file. */
+  readonly patterns: Readonly<Record<"include" | "exclude" | "noParse", readonly string[]>>;
   readonly to: { readonly text: string; readonly point: Point } | undefined;
   readonly isAbort: boolean;
   readonly isForced: boolean;
@@ -63,8 +69,9 @@ export interface Task {
 export function taskOf(ctl: Ctl, args: readonly string[], flags: Flags): Task {
   checkFlags(ctl, flags);
   const [name, path] = operandsOf(ctl, args, flags);
-  if (flags.prune && !(path !== undefined && name.endsWith("/")))
-    badArgs("--prune needs a prefix that ends in a slash, and a folder");
+  const ofFolder = flags.prune ? "prune" : ["include", "exclude"].find((it) => ctl.given(it));
+  if (ofFolder !== undefined && !(path !== undefined && name.endsWith("/")))
+    badArgs(`--${ofFolder} needs a prefix that ends in a slash, and a folder`);
   if (/^rollout-(?:notes|reports|stages|values)\//.test(name))
     badArgs(`deploy keeps its own keys under ${quoteText(name)}: choose another prefix`);
   const to = ctl.given("to") ? { text: flags.to, point: pointOf(flags.to) } : undefined;
@@ -81,6 +88,7 @@ export function taskOf(ctl: Ctl, args: readonly string[], flags: Flags): Task {
   const request = {
     pace,
     prunes: flags.prune || to !== undefined,
+    inParts: flags["in-parts"],
     note: flags.note || undefined,
     min: ifGiven("min"),
     skip: flags.skip,
@@ -88,7 +96,20 @@ export function taskOf(ctl: Ctl, args: readonly string[], flags: Flags): Task {
   };
   const { abort: isAbort, force: isForced, "dry-run": isDryRun, "exit-code": tellsDrift } = flags;
   const keysOnly = hidesValues(ctl, flags);
-  return { name, path, to, isAbort, isForced, request, isDryRun, tellsDrift, asks, keysOnly };
+  const patterns = { include: flags.include, exclude: flags.exclude, noParse: flags["no-parse"] };
+  return {
+    name,
+    path,
+    patterns,
+    to,
+    isAbort,
+    isForced,
+    request,
+    isDryRun,
+    tellsDrift,
+    asks,
+    keysOnly,
+  };
 }
 
 function checkFlags(ctl: Ctl, flags: Flags): void {
@@ -120,6 +141,9 @@ function checkFlags(ctl: Ctl, flags: Flags): void {
   if (ctl.given("machines") && (flags.machines.length === 0 || flags.machines.includes(""))) {
     badArgs("--machines has an empty name: write the names as in --machines web1,web2");
   }
+  // Nor must it let a file go that the pattern was to keep back.
+  if (ctl.given("exclude") && (flags.exclude.length === 0 || flags.exclude.includes("")))
+    badArgs("--exclude has an empty pattern: write the patterns as in --exclude '*.md,tests/'");
   const both = flags.machines.find((machine) => flags.skip.includes(machine));
   if (both !== undefined) {
     badArgs(`${quoteText(both)} is in --machines and in --skip: leave it out of one of them`);

@@ -1,0 +1,153 @@
+/** Turns the files of a folder into keys. */
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { basename, join } from "node:path";
+import {
+  EMPTY_BYTES,
+  errnoText,
+  executableRecordOf,
+  formatBytes,
+  quoteText,
+} from "../../../../common/base/index.ts";
+import { type Advice, EXIT } from "../../../../common/command-line/index.ts";
+import { matcherOf, type PathMatcher } from "../../../../common/files/index.ts";
+import type { Ctl } from "../../ctl.ts";
+import { RAISE_LIMIT } from "../../input.ts";
+import { placeholderOf } from "../file.ts";
+import { counted, fail } from "../messages.ts";
+import { flagFor, SHOWN_MAX } from "../patterns.ts";
+import type { Task } from "../task.ts";
+import { type Credentials, credentialsOf, findCredentials } from "./credentials.ts";
+import {
+  FolderError,
+  type LeftOut,
+  type ListedFile,
+  type Listing,
+  type Problem,
+} from "./listing.ts";
+import { isSystemError, listFolder } from "./walk.ts";
+
+/** All files are held in memory. */
+const FOLDER_BYTES_MAX = 256 * 2 ** 20;
+const OWNER_EXECUTES = 0o100;
+/** Git users keep a folder for a build's output with such a file. */
+const KEEPS_A_FOLDER = /^\.git(?:ignore|keep)$/;
+
+export interface Folder {
+  /** The value of each key, with the file records and the markers of empty folders. */
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly leftOut: readonly LeftOut[];
+  /** Whether a key has no file only because that file is left out. */
+  readonly keeps: (key: string) => boolean;
+}
+
+/** `folder` is the task's path. Throws `Exit`. */
+export async function readFolder(ctl: Ctl, task: Task, folder: string): Promise<Folder> {
+  const refuse = (advice: Advice): never => fail(ctl, advice, EXIT.invalidInput);
+  const { name: prefix, patterns } = task;
+  const includes = patterns.include.length > 0 ? matcherOf(patterns.include) : undefined;
+  const excludes = patterns.exclude.length > 0 ? matcherOf(patterns.exclude) : () => false;
+  try {
+    const listing = listFolder(folder, { includes, excludes }, ctl.env);
+    const limits = { fileBytesMax: ctl.sendBytesMax, credentials: await credentialsOf(ctl) };
+    const files = readListed(listing, { prefix, folder }, limits);
+    if (listing.problems.length > 0) refuse(problemsAdvice(folder, listing.problems));
+    const emptiness = emptinessAdvice(folder, listing);
+    if (emptiness !== undefined) refuse(emptiness);
+    const keepsPath = keeperOf(folder, listing.leftOut, excludes);
+    const keeps = (key: string): boolean => !files.has(key) && keepsPath(key.slice(prefix.length));
+    return { files, leftOut: listing.leftOut, keeps };
+  } catch (error) {
+    if (!(error instanceof FolderError)) throw error;
+    return refuse([error.message, "Nothing was deployed."]);
+  }
+}
+
+/** Adds what only the contents show to the listing. Throws `FolderError`. */
+function readListed(
+  { files, emptyFolders, leftOut, problems }: Listing,
+  { prefix, folder }: { prefix: string; folder: string },
+  { fileBytesMax, credentials }: { fileBytesMax: number; credentials: Credentials },
+): Map<string, Uint8Array> {
+  const values = new Map<string, Uint8Array>();
+  let bytes = 0;
+  const read = ({ path, real, isExecutable }: ListedFile): Omit<Problem, "path"> | undefined => {
+    const { size, mode } = statSync(real);
+    if (size > fileBytesMax)
+      return { what: `is over the limit of ${formatBytes(fileBytesMax)}`, ways: [RAISE_LIMIT] };
+    bytes += size;
+    if (bytes > FOLDER_BYTES_MAX)
+      throw new FolderError(`${quoteText(folder)} has more than ${formatBytes(FOLDER_BYTES_MAX)}`);
+    const file = readFileSync(real);
+    const finding = findCredentials(credentials, file);
+    if (finding === "whole") return void leftOut.push({ path, reason: "credentials" });
+    if (finding === "part") {
+      const way = "If the machines need these credentials, deploy as another user.";
+      return { what: "has the credentials of this command", ways: [way] };
+    }
+    values.set(prefix + path, file);
+    if (isExecutable ?? (mode & OWNER_EXECUTES) !== 0)
+      values.set(executableRecordOf(prefix + path), EMPTY_BYTES);
+    return placeholderOf(file);
+  };
+  for (const file of files) {
+    try {
+      const problem = read(file);
+      if (problem !== undefined) problems.push({ path: file.path, ...problem });
+    } catch (error) {
+      if (!isSystemError(error)) throw error;
+      // Node.js has replaced the bytes of the name, so it finds no such file.
+      const isOddName = error.code === "ENOENT" && file.path.includes("\ufffd");
+      const what = isOddName
+        ? "has a name that is not UTF-8"
+        : `cannot be read: ${errnoText(error)}`;
+      problems.push({ path: file.path, what });
+    }
+  }
+  for (const path of emptyFolders) values.set(prefix + path, EMPTY_BYTES);
+  return values;
+}
+
+function problemsAdvice(folder: string, problems: readonly Problem[]): Advice {
+  const shown = problems.slice(0, SHOWN_MAX);
+  const [first, ...others] = shown.map(
+    ({ path, what }) => `${quoteText(join(folder, path))} ${what}`,
+  );
+  if (problems.length > SHOWN_MAX)
+    others.push(`and ${counted(problems.length - SHOWN_MAX, "other")}`);
+  const ways = new Map(shown.map(({ ways = [] }) => [ways.join(), ways]));
+  const paths = problems.map(({ path }) => path);
+  return [
+    first!,
+    ...others,
+    `Nothing was deployed. If the machines can do without that, add ${flagFor("exclude", paths)}`,
+    ...[...ways.values()].flat(),
+  ];
+}
+
+/** With `--prune`, a checkout or a build that has failed would delete all keys. */
+function emptinessAdvice(folder: string, { files, leftOut }: Listing): Advice | undefined {
+  const left = new Set(leftOut.map(({ path }) => path));
+  const taken = files.filter(({ path }) => !left.has(path));
+  const hasIgnored = leftOut.some(({ reason }) => reason === "ignored");
+  if (hasIgnored && taken.every(({ path }) => KEEPS_A_FOLDER.test(basename(path)))) {
+    const what = `${quoteText(folder)} has no file but those that Git ignores`;
+    return [what, "If those are meant, as with the output of a build, add --include='*'"];
+  }
+  if (taken.length > 0) return undefined;
+  return [`${quoteText(folder)} has no file`, "Check the command that should have filled it."];
+}
+
+/**
+ * An ignored file counts only while it exists: a commit may delete a tracked file that matches an
+ * ignore rule, and its key must then go.
+ */
+function keeperOf(folder: string, leftOut: readonly LeftOut[], excludes: PathMatcher): PathMatcher {
+  const kept = new Set(leftOut.filter((it) => it.reason !== "clutter").map((it) => it.path));
+  return (path) => {
+    if (path === "") return false;
+    if (kept.has(path) || excludes(path)) return true;
+    for (let end = path.indexOf("/"); end >= 0; end = path.indexOf("/", end + 1))
+      if (kept.has(path.slice(0, end + 1))) return existsSync(join(folder, path));
+    return false;
+  };
+}
