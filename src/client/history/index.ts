@@ -6,7 +6,7 @@
  * `replay.ts` finds the changes with watches. `rollback.ts` brings an earlier state back, and uses
  * `rollback-writes.ts` if the server cannot plan the rollback itself. `future.ts` has the errors
  * for a number that is no revision of the store. `dry-run.ts` asks whether any change would be
- * refused.
+ * refused. `file-records.ts` adds its executable bit to the rollback of one key.
  */
 export {
   type ChangesQuery,
@@ -29,6 +29,7 @@ export {
   withValues,
 } from "./diff.ts";
 export { dryRun } from "./dry-run.ts";
+export { recordChanges, recordsOf } from "./file-records.ts";
 export { checkRevision, FutureRevision, UnixTimeAsRevision, withFutureHint } from "./future.ts";
 export { resolveRead, resolveTarget } from "./readable.ts";
 export { sourceOf } from "./source.ts";

@@ -1,14 +1,23 @@
 /**
  * Gives a range the values that it had at a revision, in one new revision. A quord server plans and
  * commits that itself. For a server that cannot, such as etcd, the plan is made here, and sent as
- * one transaction within its limits.
+ * one transaction within its limits. So it is for one key whose file records have changed.
  */
 import { bytesToKey } from "../../common/base/index.ts";
 import { api, type Init, type KeyRange } from "../../wire/proto/index.ts";
-import { history, ifImplemented, kv, pagesOf, type Source, StatusError } from "../core/index.ts";
+import {
+  history,
+  ifImplemented,
+  kv,
+  pagesOf,
+  type Read,
+  type Source,
+  StatusError,
+} from "../core/index.ts";
 import { commitGuarded } from "../recipes/index.ts";
 import { changedPairs, type KeyChange, keyOf } from "./diff.ts";
 import { dryRun } from "./dry-run.ts";
+import { recordChanges } from "./file-records.ts";
 import {
   commitWrites,
   isSame,
@@ -47,7 +56,7 @@ export async function previewRollback(
   source: Source,
   { range, to }: Omit<RollbackQuery, "seen">,
 ): Promise<RollbackPreview> {
-  const answer = await planAtServer(source, { ...range, toRevision: to });
+  const answer = await planAtServer(source, { range, to });
   if (answer !== undefined) {
     const error = answer.refusal ? new StatusError(answer.refusalCode, answer.refusal) : undefined;
     return { range, to, seen: answer.header.revision, refusal: error, ...countsOf(answer) };
@@ -74,6 +83,15 @@ export async function* rollbackChanges(
   for await (const change of changedPairs({ read, range, from: seen, to })) {
     if (!isSame(change) && !left.has(bytesToKey(keyOf(change)))) yield change;
   }
+  if (skipped.length === 0) yield* await changedRecords(source, { range, to, seen });
+}
+
+function changedRecords(source: Source, { range, to, seen }: RollbackQuery): Promise<KeyChange[]> {
+  const at =
+    (revision: number | undefined): Read =>
+    (request) =>
+      source.call(kv.range, { ...request, revision });
+  return recordChanges(range, { before: at(seen), after: at(to) });
 }
 
 /**
@@ -83,24 +101,30 @@ export async function* rollbackChanges(
  * nothing to change.
  */
 export async function rollBack(source: Source, query: RollbackQuery): Promise<RolledBack> {
-  const { range, to, seen } = query;
-  const request = { ...range, toRevision: to, seenRevision: seen };
-  const plan = await planAtServer(source, request);
-  const answer = plan && (await ifImplemented(source.call(history.rollback, request)));
+  const plan = await planAtServer(source, query);
+  const answer = plan && (await ifImplemented(source.call(history.rollback, requestOf(query))));
   if (answer === undefined) return commitHere(source, query);
   return { revision: answer.revision || undefined, ...countsOf(answer) };
 }
 
 /**
  * A dry run. Resolves with undefined if the server lacks the method, or is a member of 1.x, whose
- * rollback deletes held locks. Only such a member sends `hasLease`.
+ * rollback deletes held locks. Only such a member sends `hasLease`. It also does if the range lacks
+ * file records that have to be written.
  */
 async function planAtServer(
   source: Source,
-  request: Init<api.RollbackRequest>,
+  query: RollbackQuery,
 ): Promise<api.RollbackResponse | undefined> {
-  const answer = await ifImplemented(source.call(DRY_RUN, { ...request, dryRun: true }));
-  return answer?.hasLease === undefined ? answer : undefined;
+  const answer = await ifImplemented(source.call(DRY_RUN, { ...requestOf(query), dryRun: true }));
+  if (answer === undefined || answer.hasLease !== undefined) return undefined;
+  if (answer.skipped.length > 0) return answer;
+  const records = await changedRecords(source, { ...query, seen: answer.header.revision });
+  return records.length === 0 ? answer : undefined;
+}
+
+function requestOf({ range, to, seen }: RollbackQuery): Init<api.RollbackRequest> {
+  return { ...range, toRevision: to, seenRevision: seen };
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Compares two folders, such as `staging/` and `production/`. */
-import { equalBytes } from "../../common/base/index.ts";
+import { bytesToKey, equalBytes, fileOfRecord } from "../../common/base/index.ts";
 import { eachInSlices } from "../../common/timers/index.ts";
 import { type api, prefixRange } from "../../wire/proto/index.ts";
 import type { Read } from "../core/index.ts";
@@ -20,7 +20,8 @@ export interface FolderDifference extends KeyChange {
 
 /**
  * The names that only one folder has or whose values differ, in byte order, and the number of the
- * other names. Leases and revisions are not compared.
+ * other names. Leases and revisions are not compared. A file record counts only as a difference
+ * between two files that both exist.
  */
 export async function compareFolders(
   from: Folder,
@@ -28,10 +29,15 @@ export async function compareFolders(
 ): Promise<{ differences: FolderDifference[]; equal: number }> {
   const skipped = { before: from.prefix.length, after: to.prefix.length };
   const differences: FolderDifference[] = [];
+  const inBoth = new Set<string>();
   let equal = 0;
   await eachInSlices(matchedPairs(from.pairs, to.pairs, skipped), ({ before, after }) => {
     const name = before?.key.subarray(skipped.before) ?? after!.key.subarray(skipped.after);
-    if (before && after && equalBytes(before.value, after.value)) equal++;
+    const isEqual = before && after && equalBytes(before.value, after.value);
+    const file = fileOfRecord(name);
+    if (file !== undefined && (isEqual || !inBoth.has(bytesToKey(file)))) return;
+    if (before && after) inBoth.add(bytesToKey(name));
+    if (isEqual) equal++;
     else differences.push({ name, before, after });
   });
   return { differences, equal };

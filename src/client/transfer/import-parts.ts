@@ -3,22 +3,14 @@
  * page by page, and the changes wait in files, so only the imported file has to fit into memory.
  */
 import { concatBytes, equalBytes } from "../../common/base/index.ts";
-import type { Entry } from "../../wire/key-files/index.ts";
 import type { api } from "../../wire/proto/index.ts";
 import { prefixRange, type Read } from "../core/index.ts";
 import { kindOf } from "../history/index.ts";
 import { ChangeFile } from "./change-file.ts";
 import { type ImportCounts, pairsBelow, spanOf } from "./import-plan.ts";
+import { type ImportQuery, keptRecordsOf } from "./import-query.ts";
 import { refuseLeasedKeys } from "./leased-keys.ts";
 import { merged, pairsOf } from "./pair-streams.ts";
-
-export interface ImportQuery {
-  readonly folder: Uint8Array;
-  /** In byte order. */
-  readonly entries: readonly Entry[];
-  /** Whether the folder's other keys are to be deleted, unless they have a lease. */
-  readonly prunes: boolean;
-}
 
 /** The changes of an import, with the puts apart from the deletes. It must be closed. */
 export class PartsPlan {
@@ -39,8 +31,9 @@ export class PartsPlan {
     const range = prunes ? prefixRange(folder) : spanOf(ends);
     if (range === undefined) return;
     const leasedKeys: Uint8Array[] = [];
+    const isKept = keptRecordsOf(query);
     for await (const { before, after } of merged(pairsOf(read, range), wantedPairs(query))) {
-      if (after === undefined && !prunes) continue;
+      if (after === undefined && (!prunes || isKept(before!.key))) continue;
       if (before?.lease && after) leasedKeys.push(after.key);
       else if (before?.lease) this.leased++;
       else if (before && after && equalBytes(before.value, after.value)) this.counts.unchanged++;

@@ -10,7 +10,7 @@
  */
 export { ChangeFile } from "./change-file.ts";
 export { compareFolders, type Folder, type FolderDifference, readFolders } from "./folder-diff.ts";
-export { type ImportQuery, PartsPlan } from "./import-parts.ts";
+export { PartsPlan } from "./import-parts.ts";
 export {
   commitImport,
   countsOf,
@@ -20,6 +20,7 @@ export {
   pairsBelow,
   planImport,
 } from "./import-plan.ts";
+export { type ImportQuery, planQuery } from "./import-query.ts";
 export { entriesOf, list } from "./listing.ts";
 export { findOverlaps } from "./overlaps.ts";
 export { checkRights, commitInParts, deletesTooMany, previewInParts } from "./parts.ts";

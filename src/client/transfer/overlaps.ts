@@ -16,7 +16,7 @@ import {
 } from "../../wire/properties/index.ts";
 import { fail } from "../../wire/proto/index.ts";
 import { pagesOf, prefixRange, type Read } from "../core/index.ts";
-import type { ImportQuery } from "./import-parts.ts";
+import type { ImportQuery } from "./import-query.ts";
 import { entriesOf, list } from "./listing.ts";
 
 /** These pages hold no values. */

@@ -6,7 +6,13 @@
 import { copyBytes } from "../../common/base/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
 import { kv, lease, type Read, type Source } from "../core/index.ts";
-import { commitWrites, type KeyChange, type RolledBack, RollbackTally } from "../history/index.ts";
+import {
+  commitWrites,
+  type KeyChange,
+  recordChanges,
+  RollbackTally,
+  type RolledBack,
+} from "../history/index.ts";
 import type { SendTxn } from "../recipes/index.ts";
 import type { ChangeFile } from "./change-file.ts";
 import { merged, pairsOf } from "./pair-streams.ts";
@@ -53,6 +59,11 @@ export async function planRollback(source: Source, query: PlanQuery): Promise<Ro
       present = undefined;
     }
     if (tally.admits(change)) await file.add({ prevKv: before, kv: after });
+  }
+  const isSkipped = tally.counts.skipped.length > 0;
+  const records = isSkipped ? [] : await recordChanges(range, { before: read, after: readWanted });
+  for (const change of records) {
+    if (tally.admits(change)) await file.add({ prevKv: change.before, kv: change.after });
   }
   return { range, header: header, tally, present, writes: () => file.writes() };
 }

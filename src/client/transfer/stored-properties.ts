@@ -12,7 +12,7 @@ import {
   propertyName,
 } from "../../wire/properties/index.ts";
 import type { Read } from "../core/index.ts";
-import type { ImportQuery } from "./import-parts.ts";
+import type { ImportQuery } from "./import-query.ts";
 import { isBeyondProperties, readStored } from "./overlaps.ts";
 
 /**

@@ -1,4 +1,10 @@
-import { bytesToAnyText, isJson, quoteBytes, quoteText } from "../../common/base/index.ts";
+import {
+  bytesToAnyText,
+  isFileRecord,
+  isJson,
+  quoteBytes,
+  quoteText,
+} from "../../common/base/index.ts";
 import type { Entry } from "../key-files/index.ts";
 import { childName, propertyName, segmentsOf } from "./names.ts";
 
@@ -42,6 +48,7 @@ export function* propertiesInSteps(entries: readonly Entry[]): Generator<Step, v
     };
     const [key, text] = [bytesToAnyText(entry.name), bytesToAnyText(entry.value)];
     yield entry.name.length + entry.value.length;
+    if (isFileRecord(`/${key}`)) continue;
     // Such a key only marks a folder.
     if (text === "" && (key === "" || key.endsWith("/"))) continue;
     const tooLong = `makes a name of over ${NAME_CHARACTERS_MAX} characters`;

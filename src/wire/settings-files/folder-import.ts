@@ -25,7 +25,7 @@ export function readForFolder(
   if ((options.format === "json" || options.format === "yaml") && likenessToDump(file)?.isCertain)
     throw new KeyFileError("the file is a dump of etcd or Consul: choose that format");
   const settings = readSettingsFile(file, options, warn);
-  return settings.dump ? { entries: entriesBelow(folder, settings.dump) } : settings;
+  return settings.dump ? { ...settings, entries: entriesBelow(folder, settings.dump) } : settings;
 }
 
 /** A dump has whole keys. They keep their names, so all of them must be in the folder. */

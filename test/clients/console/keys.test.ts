@@ -171,3 +171,15 @@ test("a page of large values has fewer rows, and only the start of each value", 
   assert.deepEqual([rows[0].value, rows[0].size], ["a".repeat(1024), 1_000_000]);
   assert.equal(await caller.status("GET /api/folder?prefix=big/&after=a"), 400);
 });
+
+test("the table, the search and an export pass over file records, however many", async (t) => {
+  const { caller, client } = await opened(t);
+  for (let at = 0; at < 120; at++) await client.put(`s/gone${at}/.quord-executable-1/`, "");
+  await client.put("s/run", "x");
+  await client.put("s/run/.quord-executable-1/", "");
+  const answer = async (path: string) => JSON.parse((await caller.ask(`GET /api/${path}`)).text);
+  const { rows, count } = await answer("folder?prefix=s/");
+  assert.deepEqual([rows.length, rows[0].key, count], [1, "s/run", 1]);
+  assert.equal((await answer("search?prefix=s/&q=run")).keys.length, 1);
+  assert.equal((await answer("export?prefix=s/&format=yaml")).text, "run: x\n");
+});

@@ -10,6 +10,7 @@ import {
   EMPTY_BYTES,
   equalBytes,
   formatBytes,
+  isFileRecord,
 } from "../../../common/base/index.ts";
 import {
   asStatusError,
@@ -30,8 +31,7 @@ import {
   intoStoredKeys,
   list,
   type Plan,
-  pairsBelow,
-  planImport,
+  planQuery,
 } from "../../../client/transfer/index.ts";
 import {
   keyJson,
@@ -140,7 +140,8 @@ export async function exportPrefix(request: JobRequest): Promise<ExportAnswer> {
   const folder = folderIn(query);
   const format = query.choice("format", ["json", "yaml", "env", "properties"]);
   const read = boundedReader(request, "export");
-  const { revision, pairs } = await list(read, prefixRange(folder), query.number("rev"));
+  const isSetting = ({ key }: api.KeyValue): boolean => !isFileRecord(key);
+  const { revision, pairs } = await list(read, prefixRange(folder), query.number("rev"), isSetting);
   const lasting = pairs.filter(({ lease }) => lease === 0n);
   const entries = entriesOf(folder, lasting);
   const lines = orInvalid(() =>
@@ -230,14 +231,14 @@ async function importIn(
 ): Promise<ImportQuery> {
   const { query } = request;
   const folder = folderIn(query);
-  const { entries, hasProperties } = orInvalid(() => entriesIn(request, folder, warn));
+  const { entries, hasProperties, dump } = orInvalid(() => entriesIn(request, folder, warn));
   if (entries.length === 0) throw new Problem(400, "the file has no keys");
   if (folder.length + entries[0]!.name.length === 0)
     throw new Problem(400, 'the name "" needs a prefix');
   const prunes = query.choice("prune", ["false", "true"]) === "true";
   if (prunes && folder.every((byte) => byte === "/".charCodeAt(0)))
     throw new Problem(400, "this would delete other keys in the whole store: name a prefix");
-  if (!hasProperties) return { folder, entries, prunes };
+  if (!hasProperties) return { folder, entries, prunes, isDump: dump !== undefined };
   const read: Read = (asked) => readFolder(request, seen ? { ...asked, revision: seen } : asked);
   return await intoStoredKeys(read, { folder, entries, prunes });
 }
@@ -256,9 +257,7 @@ async function refuseOverlaps(request: JobRequest, query: ImportQuery): Promise<
 
 /** Plans an import at a revision, by default the latest. */
 function planAt(request: JobRequest, query: ImportQuery, revision?: number): Promise<Plan> {
-  const { folder, entries, prunes } = query;
-  const read = boundedReader(request, "import");
-  return planImport(read, pairsBelow(folder, entries), prunes ? folder : undefined, revision);
+  return planQuery(boundedReader(request, "import"), query, revision);
 }
 
 /** Whether one of two prefixes contains the other. */

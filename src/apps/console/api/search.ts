@@ -5,6 +5,7 @@ import {
   EMPTY_BYTES,
   equalBytes,
   holdsPassword,
+  isFileRecord,
   keyAfter,
 } from "../../../common/base/index.ts";
 import { kv, lastKeyOf, prefixRange } from "../../../client/core/index.ts";
@@ -44,7 +45,8 @@ export async function searchKeys({ client, query, context }: ApiRequest): Promis
       const pair = kvs[seen]!;
       bytes += pair.key.length + pair.value.length;
       const at = lowerCase(keysOnly ? pair.key : pair.value).indexOf(wanted);
-      if (at < 0 || (except !== undefined && startsWith(pair.key, except))) continue;
+      if (at < 0 || isFileRecord(pair.key)) continue;
+      if (except !== undefined && startsWith(pair.key, except)) continue;
       const excerpt = keysOnly ? undefined : excerptOf(pair.value, at, at + wanted.length);
       keys.push({ ...pairJson(pair, { hasValue: false }), excerpt });
     }

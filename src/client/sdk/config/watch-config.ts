@@ -1,5 +1,10 @@
 import { isUtf8 } from "node:buffer";
-import { bytesToHex, quoteText, withoutFolderMarkers } from "../../../common/base/index.ts";
+import {
+  bytesToHex,
+  isFileRecord,
+  quoteText,
+  withoutFolderMarkers,
+} from "../../../common/base/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import type { LiveCopy } from "../api/copies.ts";
 import { UnavailableError, ValidationError } from "../api/errors.ts";
@@ -163,12 +168,13 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
 
   /**
    * Groups changes by revision. A prefix that ends in a letter or a digit matches whole names only:
-   * `shop` matches `shop/a`, but not `shopping/a`.
+   * `shop` matches `shop/a`, but not `shopping/a`. File records are left out.
    */
   #stepsOf(changes: readonly WatchEvent[]): Step[] {
     const prefix = this.#prefix;
     const isWord = /[\p{L}\p{N}]$/u.test(prefix);
-    const own = changes.filter(({ key }) => !isWord || `${key}/`.startsWith(`${prefix}/`));
+    const isOwn = (key: string): boolean => !isWord || `${key}/`.startsWith(`${prefix}/`);
+    const own = changes.filter(({ key }) => isOwn(key) && !isFileRecord(key));
     return Array.from(
       Map.groupBy(own, (change) => change.revision),
       ([revision, group]) => ({

@@ -1,5 +1,11 @@
 /** The form of `diff` that compares two folders. */
-import { quoteBytes, readableKey } from "../../../common/base/index.ts";
+import {
+  bytesToAnyText,
+  executableFileOf,
+  fileOfRecord,
+  quoteBytes,
+  readableKey,
+} from "../../../common/base/index.ts";
 import { PointError, parsePoint } from "../../../common/points/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import { kindOf } from "../../../client/history/index.ts";
@@ -58,7 +64,10 @@ export async function diffFolders(
     counts[kindOf(difference)]++;
     ctl.show({
       simple: (page) => {
-        page.line(readableKey(name) || '""', `  (${words[kindOf(difference)]})`);
+        const where = words[kindOf(difference)];
+        if (executableFileOf(bytesToAnyText(name)) !== undefined)
+          return page.line(readableKey(fileOfRecord(name)!), `  (executable ${where})`);
+        page.line(readableKey(name) || '""', `  (${where})`);
         if (keysOnly) return;
         for (const line of valueDiff(difference, ctl.flags.hex)) page.line(`  ${line}`);
       },

@@ -1,4 +1,10 @@
-import { equalBytes, quoteBytes } from "../../../common/base/index.ts";
+import {
+  bytesToKey,
+  equalBytes,
+  executableFileOf,
+  isFileRecord,
+  quoteBytes,
+} from "../../../common/base/index.ts";
 import {
   argBytes,
   boolFlag,
@@ -65,7 +71,8 @@ quordctl export shop/ --format env`,
     ctl.isOutputData = true;
     const read = reader(ctl, await ctl.connect(undefined, { isQuiet: true }));
     const folder = folderOf(args[0]!);
-    const { revision, pairs: all } = await list(read, prefixRange(folder), flags.rev);
+    const { revision, pairs: stored } = await list(read, prefixRange(folder), flags.rev);
+    const all = stored.filter(({ key }) => !isFileRecord(key));
     const pairs = all.filter(({ lease }) => lease === 0n || !flags["skip-leased"]);
     await refuseKeyOutside(read, { key: argBytes(args[0]!), folder, revision });
     const entries = entriesOf(folder, pairs);
@@ -77,6 +84,8 @@ quordctl export shop/ --format env`,
     if (all.length === 0) ctl.err(`No key begins with ${quoteBytes(folder)}.\n`);
     const leased = all.length - pairs.length;
     if (leased > 0) ctl.err(`Keys that are left out, because they have a lease: ${leased}\n`);
+    const bits = stored.filter(({ key }) => executableFileOf(bytesToKey(key))).length;
+    if (bits > 0) ctl.err(`Executable bits that are left out, and that a dump has: ${bits}\n`);
   },
 });
 

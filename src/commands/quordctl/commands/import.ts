@@ -8,8 +8,7 @@ import {
   findOverlaps,
   type ImportQuery,
   intoStoredKeys,
-  pairsBelow,
-  planImport,
+  planQuery,
 } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
@@ -50,12 +49,12 @@ quordctl export shop/ | quordctl import - --prefix staging/shop/`,
     if (args.length !== 1) badArgs("import command needs one file, or - for standard input");
     ctl.requireFormat("simple", "json");
     const folder = folderOf(flags.prefix);
-    const { entries, hasProperties } = await readEntries(ctl, args[0]!, flags);
+    const { entries, hasProperties, dump } = await readEntries(ctl, args[0]!, flags);
     if (flags.prune) refuseWiping(flags, entries);
     if (folder.length === 0 && entries[0]?.name.length === 0)
       throw new Exit(EXIT.invalidInput, 'the name "" needs a prefix');
     const client = await ctl.connect(undefined, { isQuiet: true });
-    const asInFile = { folder, entries, prunes: flags.prune };
+    const asInFile = { folder, entries, prunes: flags.prune, isDump: dump !== undefined };
     const query = hasProperties ? await intoStoredKeys(reader(ctl, client), asInFile) : asInFile;
     const overlaps = flags.force ? [] : await findOverlaps(reader(ctl, client), query);
     if (overlaps.length > 0) throw new Exit(EXIT.invalidInput, refusalOfImport(overlaps));
@@ -70,12 +69,11 @@ quordctl export shop/ | quordctl import - --prefix staging/shop/`,
 async function importAtOnce(
   ctl: Ctl,
   client: Client,
-  { folder, entries, prunes }: ImportQuery,
+  query: ImportQuery,
   { isDryRun, keysOnly }: { isDryRun: boolean; keysOnly: boolean },
 ): Promise<void> {
-  const pairs = pairsBelow(folder, entries);
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-    const plan = await planImport(reader(ctl, client), pairs, prunes ? folder : undefined);
+    const plan = await planQuery(reader(ctl, client), query);
     const report = { ...plan, counts: countsOf(plan) };
     if (isDryRun) {
       await show(ctl, report, "Dry run", { keysOnly });

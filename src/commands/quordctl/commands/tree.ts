@@ -1,4 +1,4 @@
-import { quoteBytes, readableKey } from "../../../common/base/index.ts";
+import { isFileRecord, quoteBytes, readableKey } from "../../../common/base/index.ts";
 import { boolFlag, uintFlag } from "../../../common/command-line/index.ts";
 import { pagesOf, prefixRange } from "../../../client/core/index.ts";
 import { badArgs, define } from "../define.ts";
@@ -35,8 +35,9 @@ quordctl tree --depth 1 --keys-only`,
     let count = 0;
     const keys = new KeyTree(readableKey(folder) || ".", depth);
     for await (const pairs of pages) {
-      count += pairs.length;
       for (const { key, value } of pairs) {
+        if (isFileRecord(key)) continue;
+        count++;
         keys.add(key.subarray(folder.length), keysOnly ? undefined : value);
       }
     }

@@ -27,7 +27,7 @@ export function check(context: HandlerContext, bytes: Uint8Array, call: UnaryCal
 async function judge(context: HandlerContext, pair: api.PolicyCheckRequest, call: UnaryCall) {
   const verdicts: api.SchemaVerdict[] = [];
   const bytes = pair.key.length + pair.value.length;
-  for (const enforced of context.guard.schemas.describing(pair.key)) {
+  for (const enforced of context.guard.schemas.describing(pair)) {
     const asker = { owner: enforced.name, bytes, isWanted: () => call.isOpen };
     const breach = await context.guard.schemas.firstBreach(enforced, [pair], asker);
     if (breach !== undefined && "code" in breach) return call.fail(breach);

@@ -1,7 +1,10 @@
 import {
   bytesToKey,
   copyBytes,
+  isFileRecord,
+  isProgressRecord,
   readableKey,
+  revisionBeforeParts,
   SliceBudget,
   type Slices,
 } from "../../../common/base/index.ts";
@@ -85,7 +88,7 @@ export class SchemaChecks {
         continue;
       }
       let copy: Pair | undefined;
-      for (const enforced of this.describing(put.key)) {
+      for (const enforced of this.describing(put)) {
         if (isAsked?.(enforced) === false) continue;
         if (!covered.has(enforced)) covered.set(enforced, []);
         const onlyWarns = enforced.policy.mode === "warn";
@@ -105,7 +108,9 @@ export class SchemaChecks {
   }
 
   /** The policies that parse the key's value, or have a usable schema that describes it. */
-  describing(key: Uint8Array): EnforcedPolicy[] {
+  describing(pair: Pair): EnforcedPolicy[] {
+    if (isBareRecord(pair)) return [];
+    const { key } = pair;
     return this.#context.policies
       .covering(key)
       .filter((one) =>
@@ -206,6 +211,16 @@ export function describes(scope: Scope, key: Uint8Array): boolean {
   if (policy.schema === undefined || isPolicyKey(key)) return false;
   const isWholeName = key.length === prefix.length || key[prefix.length] === SLASH;
   return isWholeName || !/[\p{L}\p{N}]$/u.test(policy.prefix);
+}
+
+/**
+ * Whether a pair is a file record with the value that its kind has. With any other value it is
+ * checked like a setting, so no value can hide in a record's key.
+ */
+export function isBareRecord({ key, value }: Pair): boolean {
+  if (!isFileRecord(key)) return false;
+  if (!isProgressRecord(bytesToKey(key))) return value.length === 0;
+  return revisionBeforeParts(bytesToKey(value)) !== undefined;
 }
 
 export function copyOf({ key, value }: Pair): Pair {

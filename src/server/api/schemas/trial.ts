@@ -10,7 +10,7 @@ import { type api, type Failure, prefixRange } from "../../../wire/proto/index.t
 import { decodeKeyValue } from "../../../storage/mvcc/index.ts";
 import type { HandlerContext } from "../context.ts";
 import type { UnaryCall } from "../unary-call.ts";
-import { copyOf, describes, OWNERS, type Pair, type Scope } from "./schema-checks.ts";
+import { copyOf, describes, isBareRecord, OWNERS, type Pair, type Scope } from "./schema-checks.ts";
 import { BATCH } from "./schema-queue.ts";
 
 /** The stored keys are checked for this long, so that the answer comes before clients give up. */
@@ -114,7 +114,7 @@ export class Trial {
         const record = state.store.get(key);
         return record && copyOf(decodeKeyValue(record));
       });
-      if (pair === undefined) continue;
+      if (pair === undefined || isBareRecord(pair)) continue;
       pairs.push(pair);
       bytes += pair.value.length;
       if (bytes >= BATCH.bytes) break;

@@ -1,5 +1,11 @@
 /** A page of keys and directories, at one revision. */
-import { EMPTY_BYTES, endOfPrefix, equalBytes, keyAfter } from "../../../common/base/index.ts";
+import {
+  EMPTY_BYTES,
+  endOfPrefix,
+  equalBytes,
+  isFileRecord,
+  keyAfter,
+} from "../../../common/base/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 import { bytesOf, type Pages, prefixRange } from "../../../client/core/index.ts";
 import { Problem } from "../calls/problem.ts";
@@ -26,6 +32,11 @@ class Tree {
   constructor(query: Query) {
     this.prefix = query.bytes("prefix") ?? EMPTY_BYTES;
     this.#delimiter = query.bytes("delimiter") ?? EMPTY_BYTES;
+  }
+
+  /** A file record would make its file look like a directory. A plain list has all keys. */
+  hides(key: Uint8Array): boolean {
+    return this.#delimiter.length > 0 && isFileRecord(key);
   }
 
   /** The key up to the first delimiter after the prefix; undefined if there is none. */
@@ -78,8 +89,10 @@ async function read(scan: Pages, tree: Tree, limit: number): Promise<Page> {
   const directories: Uint8Array[] = [];
   let last: Uint8Array | undefined;
   let bytes = 0;
-  for (let reads = 0; reads < READS_MAX && !scan.isDone; reads++) {
+  // The next page begins after an entry, so this one goes on until it has one.
+  for (let reads = 0; (reads < READS_MAX || last === undefined) && !scan.isDone; reads++) {
     for (const pair of await scan.next()) {
+      if (tree.hides(pair.key)) continue;
       const directory = tree.directoryOf(pair.key);
       if (directory !== undefined && last !== undefined && equalBytes(directory, last)) continue;
       const isFull = pairs.length + directories.length === limit || bytes >= PAGE_BYTES;

@@ -194,6 +194,59 @@ export const scenarios: Scenarios = {
     await client.delete({ prefix: "web/" });
   },
 
+  "an executable file is one key, and keeps its bit when it is moved": async (scenario) => {
+    const { page, goto, client, screenshot } = scenario;
+    const script = (name: string): Values => ({
+      [name]: "serve",
+      [`${name}/.quord-executable-1/`]: "",
+    });
+    const expectKeys = async (prefix: string, values: Values) =>
+      assert.deepEqual(await stored(client, prefix), values);
+    await store(client, "bits/a/", {
+      ...script("run.sh"),
+      ...script("stop.sh"),
+      "run.sh.bak": "old",
+    });
+    await store(client, "bits/b/", { "stop.sh": "serve", "gone/.quord-executable-1/": "" });
+    await goto("/keys?prefix=bits/a/");
+    await page.getByRole("heading", { name: "3 keys" }).waitFor();
+    await screenshot("folder-executable");
+    assert.doesNotMatch(await page.locator("body").innerText(), /quord-executable|run\.sh\//);
+
+    await goto("/compare?from=bits/a/&to=bits/b/");
+    await page.getByText("not executable").waitFor();
+    await page.getByLabel("Choose the source's keys").check();
+    await screenshot("compare-executable");
+    await button(page, "Copy 3 changes to the target…").click();
+    await button(page, "Save all").click();
+    await page.getByText("Each has 3 keys").waitFor();
+    await expectKeys("bits/b/run.sh/", { ".quord-executable-1/": "" });
+    await expectKeys("bits/b/stop.sh/", { ".quord-executable-1/": "" });
+
+    await goto("/keys?key=bits/a/run.sh");
+    await button(page, "Rename").click();
+    await page.getByLabel("New name").fill("bits/c/go.sh");
+    await press(page, "Enter");
+    await page.getByRole("heading", { name: "bits/c/go.sh" }).waitFor();
+    await expectKeys("bits/a/run.sh", { ".bak": "old" });
+    await expectKeys("bits/c/", script("go.sh"));
+    await button(page, "Delete").click();
+    await button(page.getByRole("dialog"), "Delete").click();
+    await page.getByText("Deleted the key").waitFor();
+    await expectKeys("bits/c/", {});
+    await button(page, "Undo").last().click();
+    await page.getByText("Undone").waitFor();
+    await expectKeys("bits/c/", script("go.sh"));
+
+    await goto("/keys?prefix=bits/c/");
+    await button(page, "Remove bits/c/go.sh").click();
+    await press(page, "Control+s");
+    await button(page, "Save all").click();
+    await page.getByText("Saved 2 keys").waitFor();
+    await expectKeys("bits/c/", {});
+    await client.delete({ prefix: "bits/" });
+  },
+
   "a comparison neither copies nor deletes a key with a lease": async ({ page, goto, client }) => {
     await using lease = await client.lease({ ttl: 600 });
     for (const key of ["locks/a/theirs", "locks/b/own"]) await client.put(key, "", { lease });

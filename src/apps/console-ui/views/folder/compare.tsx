@@ -180,6 +180,7 @@ async function copiesOf(chosen: readonly Difference[], comparison: Comparison): 
   const bytes = chosen.reduce((sum, { from, to }) => sum + (from?.size ?? 0) + (to?.size ?? 0), 0);
   if (bytes > REVIEW_BYTES_MAX)
     throw new Problem(413, `${formatBytes(bytes)} are too much for one review. Choose fewer keys.`);
-  const copies = await Promise.all(chosen.map((one) => copyOf(one, comparison)));
+  const withRecords = chosen.flatMap((one) => [one, ...(one.records ?? [])]);
+  const copies = await Promise.all(withRecords.map((one) => copyOf(one, comparison)));
   return copies.reduce(withEdit, NO_EDITS);
 }

@@ -1,7 +1,14 @@
 /** The table of the keys in which two folders differ. */
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { bytesToKey, concatBytes, looksSecret } from "../../../../common/base/index.ts";
+import {
+  bytesToAnyText,
+  bytesToKey,
+  concatBytes,
+  executableFileOf,
+  fileOfRecord,
+  looksSecret,
+} from "../../../../common/base/index.ts";
 import type { Comparison, Difference, RowJson } from "../../../console/api/folder/folder-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
@@ -128,9 +135,12 @@ function Row(props: RowProps): VNode {
   const { isMasked, toggle } = useSecrecy(maskedAs, [from && valueOf(from), to && valueOf(to)]);
   const [isOpen, setOpen] = useState(false);
   const label = visibleText(key);
+  const isBit = executableFileOf(bytesToAnyText(name)) !== undefined;
   const side = (row: RowJson | undefined) => (
     <td class="truncate">
-      {row ? (
+      {isBit ? (
+        <i class="muted">{row ? "executable" : "not executable"}</i>
+      ) : row ? (
         <Preview value={valueOf(row)} size={row.size} isMasked={isMasked} />
       ) : (
         <i class="muted">missing</i>
@@ -147,7 +157,7 @@ function Row(props: RowProps): VNode {
               items={hasLease(difference) ? [] : [difference]}
               label={`${from ? "Copy to" : "Delete"} ${label}`}
             />
-            <Name bytes={name} />
+            <Name bytes={isBit ? fileOfRecord(name)! : name} />
           </label>
         </td>
         {side(from)}

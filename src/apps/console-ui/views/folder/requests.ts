@@ -6,7 +6,7 @@ import { toast } from "../../parts/toast.tsx";
 import { Problem, problemOf, send } from "../../shell/api.ts";
 import { type KeyJson, keyOf, valueOf } from "../../shell/bytes.ts";
 import { UserStore } from "../../shell/user-state.ts";
-import { readKey } from "../value/stored.ts";
+import { readKey, readRecords } from "../value/stored.ts";
 import { offerUndo } from "../value/undo.tsx";
 import {
   countConflicts,
@@ -45,7 +45,7 @@ export async function versionOf(row: RowJson | undefined): Promise<Version> {
  * and otherwise edits of which some have conflicts. Rejects with `Problem`.
  */
 export async function saveEdits(edits: Edits): Promise<Edits> {
-  let left = edits;
+  let left = await withRecords(edits);
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     const changed = await commit(left);
     if (changed === undefined) return NO_EDITS;
@@ -55,6 +55,17 @@ export async function saveEdits(edits: Edits): Promise<Edits> {
     if (left.size === 0 || countConflicts(left) > 0) return left;
   }
   throw new Problem(409, "Nothing was saved: another client keeps writing these keys. Try again.");
+}
+
+/** Adds the deletion of each deleted file's records. A copy has its records already. */
+async function withRecords(edits: Edits): Promise<Edits> {
+  const deleted = [...edits.values()].filter(({ value, source }) => !value && !source);
+  const records = await Promise.all(deleted.map(({ key }) => readRecords(key)));
+  const deletions = records.flat().map((pair) => {
+    const base = { value: valueOf(pair), revision: pair.modRevision };
+    return { key: keyOf(pair), base, value: undefined };
+  });
+  return deletions.reduce(withEdit, edits);
 }
 
 /** Resolves with undefined after a success, and otherwise with the keys that have changed. */

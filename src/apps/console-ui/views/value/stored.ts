@@ -1,9 +1,16 @@
 /** Reads a key, and writes it only if it is still as it was read. */
-import { EMPTY_BYTES } from "../../../../common/base/index.ts";
+import {
+  bytesToBase64,
+  EMPTY_BYTES,
+  equalBytes,
+  fileOfRecord,
+  recordPrefixOf,
+} from "../../../../common/base/index.ts";
+import type { EditJson, Saved } from "../../../console/api/folder/folder-types.ts";
 import type { ValueAnswer } from "../../../console/api/value-types.ts";
 import { isBinary } from "../../parts/value-kind.ts";
 import { getJson, problemOf, send } from "../../shell/api.ts";
-import { valueOf } from "../../shell/bytes.ts";
+import { keyOf, type PairJson, valueOf } from "../../shell/bytes.ts";
 import { href, navigate } from "../../shell/router.ts";
 import { folderOf, unlessEmpty } from "../keys/paths.ts";
 
@@ -22,6 +29,19 @@ export async function readKey(
   const answer = await getJson<ValueAnswer>("/api/value", { key, rev }, signal);
   const { pair } = answer;
   return { ...answer, value: pair ? valueOf(pair) : EMPTY_BYTES, revision: pair?.modRevision ?? 0 };
+}
+
+/** The file records of a key. A user who may read only that key finds none. */
+export async function readRecords(file: Uint8Array): Promise<PairJson[]> {
+  try {
+    const { keys } = await getJson<{ keys: PairJson[] }>("/v1/keys", {
+      prefix: recordPrefixOf(file),
+    });
+    return keys.filter((pair) => equalBytes(fileOfRecord(keyOf(pair)) ?? EMPTY_BYTES, file));
+  } catch (error) {
+    if (problemOf(error).status === 403) return [];
+    throw error;
+  }
 }
 
 /** Opens a key, and its folder in the tree. */
@@ -51,10 +71,28 @@ export function writeKey(
 
 /**
  * Deletes a key if its last change is still at the revision `over`, or with "any", if it exists.
- * Resolves with the new revision, or with undefined if the key has changed or is gone.
+ * Resolves with the new revision, or with undefined if the key has changed or is gone. Its file
+ * records are deleted in the same revision.
  */
-export function deleteKey(key: Uint8Array, over: number | "any"): Promise<number | undefined> {
-  return unlessChanged(send("DELETE", "/v1/keys", { params: { key }, headers: conditionOf(over) }));
+export async function deleteKey(
+  key: Uint8Array,
+  over: number | "any",
+): Promise<number | undefined> {
+  const records = await readRecords(key);
+  if (records.length === 0)
+    return unlessChanged(
+      send("DELETE", "/v1/keys", { params: { key }, headers: conditionOf(over) }),
+    );
+  const seen = over === "any" ? (await readKey(key)).revision : over;
+  const edits = [
+    deletionOf(key, seen),
+    ...records.map((it) => deletionOf(keyOf(it), it.modRevision)),
+  ];
+  return unlessChanged(send<Saved>("POST", "/api/edits", { body: { edits } }));
+}
+
+function deletionOf(key: Uint8Array, seen: number): EditJson {
+  return { keyBase64: bytesToBase64(key), seen, valueBase64: null };
 }
 
 function conditionOf(revision: number | "any"): Record<string, string> {
@@ -66,7 +104,8 @@ async function unlessChanged(write: Promise<{ revision: number }>): Promise<numb
   try {
     return (await write).revision;
   } catch (error) {
-    if (problemOf(error).status === 412) return undefined;
+    const { status, members } = problemOf(error);
+    if (status === 412 || members["changed"] !== undefined) return undefined;
     throw error;
   }
 }

@@ -13,7 +13,7 @@ export interface RowJson extends PairJson {
 /** `GET /api/folder?prefix=&after=&rev=`: the next keys of a prefix, at any depth. */
 export interface FolderPage {
   readonly rows: readonly RowJson[];
-  /** The number of keys on this page and on all later ones. */
+  /** The number of keys on this page and on all later ones, whose file records count too. */
   readonly count: number;
 }
 
@@ -33,6 +33,8 @@ export interface Difference {
   readonly kind: "added" | "changed" | "deleted";
   readonly from?: RowJson | undefined;
   readonly to?: RowJson | undefined;
+  /** The file records that differ too. If only a record differs, it is a difference of its own. */
+  readonly records?: readonly Difference[];
 }
 
 /** An item of `edits` in the body of `POST /api/edits`. */

@@ -1,6 +1,12 @@
 /** Keys with the beginnings of their values: those of a folder, and those in which two differ. */
-import { EMPTY_BYTES, equalBytes, keyAfter } from "../../../../common/base/index.ts";
-import { Deadline, kv, prefixRange, type Read } from "../../../../client/core/index.ts";
+import {
+  EMPTY_BYTES,
+  equalBytes,
+  fileOfRecord,
+  isFileRecord,
+  keyAfter,
+} from "../../../../common/base/index.ts";
+import { Deadline, kv, lastKeyOf, prefixRange, type Read } from "../../../../client/core/index.ts";
 import { kindOf } from "../../../../client/history/index.ts";
 import type { FolderDifference } from "../../../../client/transfer/index.ts";
 import { keyJson, Problem, pairJson } from "../../../../server/http-api/index.ts";
@@ -25,8 +31,15 @@ export async function listFolder({ client, query, context }: ApiRequest): Promis
   const after = afterIn(query, prefix);
   const read = { ...prefixRange(prefix), revision: query.number("rev") ?? 0, limit: PAGE_ROWS };
   if (after !== undefined) read.key = keyAfter(after);
-  const { kvs, count } = await client.call(kv.range, read, context);
-  return { rows: kvs.map(rowJson), count };
+  // File records get no row, and a page needs one row. The request's deadline bounds the loop.
+  for (;;) {
+    const { header, kvs, count } = await client.call(kv.range, read, context);
+    const rows = kvs.filter(({ key }) => !isFileRecord(key)).map(rowJson);
+    const unread = count - kvs.length;
+    if (rows.length > 0 || unread === 0) return { rows, count: rows.length + unread };
+    read.key = keyAfter(lastKeyOf(kvs));
+    read.revision ||= header.revision;
+  }
 }
 
 export async function getComparison(request: ApiRequest): Promise<Comparison> {
@@ -44,15 +57,34 @@ export async function getComparison(request: ApiRequest): Promise<Comparison> {
   return await compare(Math.max(0, Math.ceil(total / PAGE_DIFFERENCES) - 1) * PAGE_DIFFERENCES);
 }
 
+interface Visited {
+  readonly name: Uint8Array;
+  readonly isEqual: boolean;
+  readonly records: Difference[];
+}
+
 async function comparisonAt(read: Read, folders: Folders, offset: number): Promise<Comparison> {
   const counts = { added: 0, changed: 0, deleted: 0, equal: 0 };
   const items: Difference[] = [];
   let total = 0;
+  /** The visited keys with which the present one begins. The file of a record is among them. */
+  let files: Visited[] = [];
   await visitPairs(read, folders, (pairs) => {
-    const { before, after } = pairs;
-    if (before && after && equalBytes(before.value, after.value)) return void counts.equal++;
+    const { name, before, after } = pairs;
+    const isEqual = Boolean(before && after && equalBytes(before.value, after.value));
+    files = files.filter((it) => equalBytes(name.subarray(0, it.name.length), it.name));
+    const owner = fileOfRecord(name);
+    const records: Difference[] = [];
+    if (owner === undefined) files.push({ name, isEqual, records });
+    else {
+      const file = files.find((it) => it.name.length === owner.length);
+      if (isEqual || file === undefined) return;
+      if (!file.isEqual) return void file.records.push(differenceJson(pairs));
+    }
+    if (isEqual) return void counts.equal++;
     counts[kindOf(pairs)]++;
-    if (total++ >= offset && items.length < PAGE_DIFFERENCES) items.push(differenceJson(pairs));
+    if (total++ >= offset && items.length < PAGE_DIFFERENCES)
+      items.push({ ...differenceJson(pairs), records });
   });
   const differences = { offset, pageSize: PAGE_DIFFERENCES, total, items };
   return { from: keyJson(folders.from), to: keyJson(folders.to), counts, differences };

@@ -2,7 +2,7 @@
  * The work on files that are too costly for the console's process, which many people share. This
  * file is loaded on demand. Its functions throw the errors of the formats.
  */
-import { concatBytes } from "../../../../../common/base/index.ts";
+import { concatBytes, isFileRecord } from "../../../../../common/base/index.ts";
 import {
   type Entry,
   type KeyFileFormat,
@@ -50,6 +50,7 @@ export async function exportInPage(
   for (let path: string | undefined = href("/v1/keys", { prefix, rev }); path !== undefined;) {
     const page: KeysPage = await getJson<KeysPage>(path, {}, signal);
     for (const pair of page.keys) {
+      if (isFileRecord(keyOf(pair))) continue;
       if (pair.lease !== undefined) leased++;
       else entries.push({ name: keyOf(pair).subarray(prefix.length), value: valueOf(pair) });
     }
