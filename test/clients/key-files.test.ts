@@ -76,6 +76,7 @@ test("JSON gives back any texts, and is the same tree as YAML for other readers"
 test(".env refuses a key, or gives it back, and is the same for sh and for Node", async () => {
   const names = utf8(textOf(["a", "B", "/", "-", ".", "_", "1", "__proto__"], 4));
   const values = utf8(textOf([..."ab \n\t#'\"`$\\=~!;é", "$(exit 1)", "\nX=1\n"], 6));
+  const variableOf = (value: Uint8Array) => String(value).replace(/^([^\n]*)\n$/, "$1");
   const fits = (entry: Entry): boolean => {
     try {
       return writeKeyFile([entry], "env").length > 0;
@@ -91,8 +92,8 @@ test(".env refuses a key, or gives it back, and is the same for sh and for Node"
     // A key that is spelled like TF_VAR_region also sets the variable of exactly that name.
     const exact = entries.filter(({ name }) => /^B[B1]*_\w*$/.test(String(name)));
     const expected = Object.fromEntries([
-      ...[...byName].map(([name, { value }]) => [name, String(value)]),
-      ...exact.map(({ name, value }) => [String(name), String(value)]),
+      ...[...byName].map(([name, { value }]) => [name, variableOf(value)]),
+      ...exact.map(({ name, value }) => [String(name), variableOf(value)]),
     ]);
     assert.deepEqual({ ...parseEnv(file) }, expected);
     const script = `${file}printf '%s\\0' '' ${Object.keys(expected)

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { hash } from "node:crypto";
 import { test } from "node:test";
 import { Liquid } from "liquidjs";
 import { liquid } from "./liquid/liquid.ts";
@@ -6,7 +7,7 @@ import { Names } from "./liquid/names.ts";
 import { Output, renderParts } from "./liquid/renderer.ts";
 import { runInSlices } from "./liquid/slices.ts";
 import { Template } from "./template.ts";
-import { instance, render } from "./testkit.ts";
+import { instance, render, renderBytes } from "./testkit.ts";
 
 test("values stay as they were typed", async () => {
   const values = { a: "1.10", b: "007", c: "no", "d/e": "1e3" };
@@ -14,6 +15,31 @@ test("values stay as they were typed", async () => {
   assert.equal(await render(source, values), "1.10 007 no 1e3");
   const json = '{"a":"1.10","b":"007","c":"no","d/e":"1e3"}';
   assert.equal(await render("{{ keys | json }}", values), json);
+});
+
+test("a value of one line has no line end, and all others stay whole", async () => {
+  const source = '{% if keys.a == "prod" %}yes{% endif %} {{ keys.a }} {{ keys.b | json }}';
+  assert.equal(await render(source, { a: "prod\n", b: "it's\t1\r\n" }), 'yes prod "it\'s\\t1"');
+  const keystores = [
+    [0xfe, 0xed, 0xfe, 0xed, 0x0a],
+    [0x30, 0x00, 0x0d, 0x0a],
+    [0x01, 0x41, 0x0a],
+  ];
+  for (const a of [
+    Buffer.from("a\nb\n"),
+    Buffer.from("a\n\n"),
+    ...keystores.map((it) => Buffer.from(it)),
+  ]) {
+    assert.deepEqual(await renderBytes("{{ keys.a | raw }}", { a }), a);
+    assert.equal(await render("{{ keys.a | base64_encode }}", { a }), a.toString("base64"));
+    assert.equal(await render("{{ keys.a | sha256 }}", { a }), hash("sha256", a));
+  }
+});
+
+test("a file record is no key of a template", async () => {
+  const values = { run: "x", "run/.quord-executable-1/": "", "old/gone/.quord-executable-1/": "" };
+  const source = "{{ keys | explode | json }} {{ keys | size }} {{ keys | lsdir | size }}";
+  assert.equal(await render(source, values), '{"run":"x"} 1 0');
 });
 
 test("loops are sorted, and `under` takes a part of the keys", async () => {

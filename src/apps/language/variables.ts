@@ -2,7 +2,12 @@
 import { isIP } from "node:net";
 import { hostPortOf, type Instance } from "../../client/directory/index.ts";
 import type { Selection, TextPair } from "../../client/recipes/index.ts";
-import { type Slices, sortInSlices } from "../../common/base/index.ts";
+import {
+  isFileRecord,
+  type Slices,
+  sortInSlices,
+  withoutLineEnd,
+} from "../../common/base/index.ts";
 import { allMetadata, type Dictionary, dictionary } from "./liquid/values.ts";
 
 /** Texts by name. */
@@ -37,13 +42,14 @@ export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
   for (const { prefix, folder, pairs } of snapshot.keys) {
     const prefixBytes = Buffer.byteLength(prefix);
     yield* each(pairs, (pair) => {
+      if (isFileRecord(pair.name)) return;
       const name = folder + pair.name.slice(prefix.length);
       all.push({ key: folder + pair.key.slice(prefixBytes), name, value: pair.value });
     });
   }
   // The sort is stable, so of two equal keys the one of the later prefix is added last.
   const sorted = yield* sortInSlices(all, (a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
-  yield* each(sorted, ({ name, value }) => (keys[name] = value));
+  yield* each(sorted, ({ name, value }) => (keys[name] = withoutLineEnd(value)));
   for (const [name, instances] of snapshot.services) {
     const list: object[] = (services[name] = []);
     yield* each(instances, (instance) => list.push(variableOf(instance)));

@@ -253,7 +253,7 @@ test("a burst is gathered, and its good changes count even if it ends badly", as
 
 test("text reaches a string as it was typed, wherever the string is", async (t) => {
   const client = clientOf(t, member);
-  const texts = { a: "1.10", b: "1e3", c: "12e4567\n", d: "123456", e: "-0" };
+  const texts = { a: "1.10", b: "1e3", c: "12e4567 ", d: "123456", e: "-0" };
   for (const [name, text] of Object.entries(texts)) await client.put(`text/${name}`, text);
   for (const schema of [
     z.record(z.string(), z.coerce.string()),

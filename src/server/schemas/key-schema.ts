@@ -5,7 +5,12 @@
  * folder that depend on its other keys are skipped.
  */
 import { isUtf8 } from "node:buffer";
-import { bytesToText, isJsonNumber, trailingCommaProblem } from "../../common/base/index.ts";
+import {
+  bytesToText,
+  isJsonNumber,
+  trailingCommaProblem,
+  withoutLineEnd,
+} from "../../common/base/index.ts";
 import { isShallow } from "../../wire/policy/index.ts";
 import { draftsNamed } from "./drafts.ts";
 import { Outline, type Rules, type Schema } from "./outline.ts";
@@ -155,7 +160,7 @@ export class KeySchema {
       return follow((part) => (Object.keys(part).length > 0 ? TOO_LARGE : undefined));
     if (!isUtf8(bytes)) return "must be text in UTF-8";
     let first: string | undefined;
-    const text = bytesToText(bytes);
+    const text = withoutLineEnd(bytesToText(bytes));
     for (const { value, isFallback } of readingsOf(text)) {
       if (!isShallow(value, DEPTH_MAX - segments.length)) return TOO_DEEP;
       let counts = !isFallback;

@@ -2,7 +2,7 @@
  * `.env` has no standard. This file reads what sh, Compose and the dotenv libraries mostly agree
  * on, without expanding `$NAME`, and writes only what sh and Node's dotenv read alike.
  */
-import { bytesToText } from "../../common/base/index.ts";
+import { bytesToAnyText, bytesToText } from "../../common/base/index.ts";
 import { refuseKey } from "./entry.ts";
 import type { Repeated } from "./import-options.ts";
 import type { Source } from "./source.ts";
@@ -13,6 +13,11 @@ import { hasOwnSpelling, type Variable, variableName } from "./variables.ts";
  * `DB_PORT`.
  */
 const KEY_COMMENT = "# quord-key: ";
+/** A comment above a variable whose key's value ends with a line end, which the variable lacks. */
+const LINE_END_COMMENTS: ReadonlyMap<string, string> = new Map([
+  ["# quord-line-end: LF", "\n"],
+  ["# quord-line-end: CRLF", "\r\n"],
+]);
 
 const BLANKS = /[ \t]*/y;
 const EXPORT = /export[ \t]+(?=\w)/y;
@@ -33,12 +38,15 @@ export function readDotenv(
   const assigned = new Map<string, string[]>();
   const keysOfNames = new Map<string, string>();
   const claim = source.uniqueNames(": add --repeated=last to keep the last value, as sh does");
+  const lineEnds = new Map<string, string>();
   let key: string | undefined;
+  let lineEnd: string | undefined;
   for (let at = 0; at < source.text.length; at++) {
     at += source.match(BLANKS, at)!.length;
     const line = source.match(REST_OF_LINE, at)!;
     if (line === "" || line.startsWith("#")) {
       if (line.startsWith(KEY_COMMENT)) key = line.slice(KEY_COMMENT.length).trim();
+      lineEnd ??= LINE_END_COMMENTS.get(line.trim());
       at += line.length;
       continue;
     }
@@ -54,12 +62,17 @@ export function readDotenv(
     if (repeated === "list" && assigned.has(key) && !isSecondName) assigned.get(key)!.push(value);
     else assigned.set(key, [value]);
     names.push(name);
+    if (lineEnd !== undefined) lineEnds.set(key, lineEnd);
     key = undefined;
+    lineEnd = undefined;
     at = end;
   }
   const texts = new Map<string, string>();
   for (const [name, values] of assigned)
-    texts.set(name, values.length === 1 ? values[0]! : JSON.stringify(values));
+    texts.set(
+      name,
+      values.length === 1 ? values[0]! + (lineEnds.get(name) ?? "") : JSON.stringify(values),
+    );
   return texts;
 }
 
@@ -120,8 +133,11 @@ export function writeDotenv(variables: readonly Variable[]): string[] {
     const key = bytesToText(variable.entry.name);
     const value = quotedValue(variable);
     const assignment = `${variable.name}=${value}`;
-    if (key === variable.name) return [assignment];
-    return [KEY_COMMENT + key, assignment, ...(hasOwnSpelling(key) ? [`${key}=${value}`] : [])];
+    const lineEnd = bytesToAnyText(variable.entry.value).slice(variable.value.length);
+    const comments = [...LINE_END_COMMENTS].filter(([, end]) => end === lineEnd).map(([it]) => it);
+    if (key === variable.name) return [...comments, assignment];
+    const ownSpelling = hasOwnSpelling(key) ? [`${key}=${value}`] : [];
+    return [KEY_COMMENT + key, ...comments, assignment, ...ownSpelling];
   });
 }
 

@@ -274,7 +274,7 @@ const BAD_KEYS: readonly (readonly [KeyFileFormat, Texts, error: RegExp])[] = [
   ["env", { "": "a" }, /^the key "" makes no variable/],
   ["env", { a: "\0" }, /^the key "a" has a NUL byte/],
   ["env", { a: "\xff" }, /^the key "a" has a value that is not UTF-8/],
-  ["env", { a: "b\r\n" }, /^the key "a" has a value with a control character/],
+  ["env", { a: "b\r\nc" }, /^the key "a" has a value with a control character/],
   ["env", { a: "b\\" }, /^the key "a" has a value with a backslash at its end/],
   ["env", { a: "'$b'" }, /^the key "a" has a value with ' and one of/],
 ];

@@ -1,4 +1,10 @@
-import { bytesToAnyText, quoteBytes, withoutFolderMarkers } from "../../common/base/index.ts";
+import {
+  bytesToAnyText,
+  isFileRecord,
+  quoteBytes,
+  withoutFolderMarkers,
+  withoutLineEnd,
+} from "../../common/base/index.ts";
 import { type Entry, refuseKey } from "./entry.ts";
 
 /**
@@ -58,6 +64,7 @@ export interface Naming {
 export interface Variable {
   /** Letters, digits and underscores. */
   readonly name: string;
+  /** A value of one line has no line end here. */
   readonly value: string;
   readonly entry: Entry;
 }
@@ -81,13 +88,15 @@ export function hasOwnSpelling(key: string): boolean {
 /**
  * Turns keys into variables. A dangerous name such as `PATH` or `http_proxy` must be listed exactly
  * in `allowed`. Throws `KeyFileError` if it is not, if two keys get the same name, or if a key or a
- * value is not valid for a variable. An empty key that may be a folder marker is left out instead.
+ * value is not valid for a variable. An empty key that may be a folder marker is left out instead,
+ * and so is each file record.
  */
-export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Variable[] {
+export function variablesOf(all: readonly Entry[], naming: Naming = {}): Variable[] {
   const variables = new Map<string, Variable>();
   // The slash stands for the prefix, whose own key has the empty name.
   const keyOf = ({ name }: Entry): string => `/${bytesToAnyText(name)}`;
   const nameOf = ({ name }: Entry): string => variableName(bytesToAnyText(name), naming);
+  const entries = all.filter((entry) => !isFileRecord(keyOf(entry)));
   const settings = new Set(withoutFolderMarkers(entries, keyOf, ({ value }) => value.length === 0));
   const taken = new Set(Array.from(settings, nameOf));
   for (const entry of entries) {
@@ -98,7 +107,7 @@ export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Var
     if (problem) refuseKey(entry, problem);
     const other = variables.get(name)?.entry.name;
     if (other !== undefined) refuseKey(entry, `and the key ${quoteBytes(other)} both set ${name}`);
-    const value = bytesToAnyText(entry.value);
+    const value = withoutLineEnd(bytesToAnyText(entry.value));
     if (value.includes("\0"))
       refuseKey(entry, "has a NUL byte in its value, which ends a variable");
     if (!value.isWellFormed()) refuseKey(entry, "has a value that is not UTF-8");

@@ -1,3 +1,4 @@
+import { withoutLineEnd } from "../../../common/base/index.ts";
 import { invalid, parseReadings } from "../json.ts";
 import { Ambiguous, PreferredText } from "../readings.ts";
 
@@ -13,7 +14,7 @@ const MAY_BE_JSON = /^(?:["[{]|(?:true|false|null|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+
  */
 export interface Leaf {
   readonly path: readonly string[];
-  /** The key's value as text; undefined if it is not valid UTF-8. */
+  /** The key's value as text, for one line without its end; undefined if it is not valid UTF-8. */
   readonly text: string | undefined;
   value(): unknown;
 }
@@ -21,7 +22,8 @@ export interface Leaf {
 /** Keys by their names without the prefix. */
 export type Leaves = ReadonlyMap<string, Leaf>;
 
-export function leafOf(name: string, text: string | undefined, values?: "json" | "text"): Leaf {
+export function leafOf(name: string, stored: string | undefined, values?: "json" | "text"): Leaf {
+  const text = stored && withoutLineEnd(stored);
   let parsed: unknown;
   const value = (): unknown =>
     text === undefined || values === "text" ? text : (parsed ??= jsonOrText(text));

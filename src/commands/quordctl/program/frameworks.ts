@@ -1,5 +1,10 @@
 /** How `run --for` passes settings whose names no ordinary variable can have. */
-import { anyTextToBytes, bytesToAnyText, quoteText } from "../../../common/base/index.ts";
+import {
+  anyTextToBytes,
+  bytesToAnyText,
+  quoteText,
+  withoutLineEnd,
+} from "../../../common/base/index.ts";
 import {
   type Entry,
   isAllowed,
@@ -82,10 +87,14 @@ export const FRAMEWORKS: ReadonlyMap<string, Framework> = new Map([
 
 const ANY_NAME: Naming = { replacesAll: true };
 
+/** The allowed entries, with the values that variables have. */
 function allowedOf(entries: readonly Entry[], naming: Naming): Entry[] {
-  return entries.filter(({ name }) =>
-    isAllowed(variableName(bytesToAnyText(name), ANY_NAME), naming),
-  );
+  return entries
+    .filter(({ name }) => isAllowed(variableName(bytesToAnyText(name), ANY_NAME), naming))
+    .map(({ name, value }) => ({
+      name,
+      value: anyTextToBytes(withoutLineEnd(bytesToAnyText(value))),
+    }));
 }
 
 /** `--allow 'SHOP_*'` passes `shop.url`, but not `%prod.shop.url`, which is `_PROD_SHOP_URL`. */

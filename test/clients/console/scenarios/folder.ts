@@ -211,7 +211,10 @@ export const scenarios: Scenarios = {
     await goto("/keys?prefix=bits/a/");
     await page.getByRole("heading", { name: "3 keys" }).waitFor();
     await screenshot("folder-executable");
-    assert.doesNotMatch(await page.locator("body").innerText(), /quord-executable|run\.sh\//);
+    const tree = page.getByRole("region", { name: "Tree" });
+    await tree.getByText("stop.sh").waitFor();
+    assert.equal(await tree.getByText("stop.sh").count(), 1);
+    assert.equal(await page.locator("tbody tr").count(), 3);
 
     await goto("/compare?from=bits/a/&to=bits/b/");
     await page.getByText("not executable").waitFor();
