@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Caller } from "../test/clients/console/caller.ts";
@@ -31,11 +31,18 @@ test("a member and the tools do not load the library of regular expressions", ()
   assert.deepEqual(bundles.filter(has), ["re2js.cjs"]);
 });
 
-test("a member does not load the tables of East Asian encodings", () => {
+test("the package has the tables of East Asian encodings once", () => {
+  const dist = join(import.meta.dirname, "../dist");
+  const bundles = globSync(["*.cjs", "console/assets/*.js"], { cwd: dist });
   const has = (name: string): boolean =>
-    readFileSync(join(import.meta.dirname, "../dist", name)).includes("jis0208");
-  const bundles = ["quordctl.main.cjs", "quord.main.cjs", "schema-thread.cjs", "testing.cjs"];
-  assert.deepEqual(bundles.filter(has), ["quordctl.main.cjs"]);
+    /jis0208"?[:=] ?\[/.test(readFileSync(join(dist, name), "utf8"));
+  assert.deepEqual(bundles.filter(has), ["multi-byte.cjs"]);
+});
+
+test("the library for patterns is not in the bundles that match none", () => {
+  const has = (name: string): boolean =>
+    readFileSync(join(import.meta.dirname, "../dist", name)).includes("path.relative()");
+  assert.deepEqual(["client.cjs", "testing.cjs", "quordutl.main.cjs"].filter(has), []);
 });
 
 test("only the thread for schemas has their validator", () => {
@@ -60,6 +67,9 @@ test("the console's thread runs in a process that starts from the tools' snapsho
   const caller = await Caller.of(link.exec(daemon.log)![0]);
   const preview = "POST /api/import/preview?prefix=shop/&name=a.yaml";
   assert.match((await caller.ask(preview, { body: "a: 1" })).text, /"added":1/);
+  // Only the tables have this syllable of CP949.
+  const body = Buffer.from("a: \x8c\x63", "latin1");
+  assert.match((await caller.ask(`${preview}&encoding=euc-kr`, { body })).text, /똠/);
 });
 
 test("--version of each program names the commit of the build and the package's version", () => {

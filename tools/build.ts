@@ -15,6 +15,7 @@ import { callers } from "./callers.ts";
 import { buildConsolePage } from "./console/build.ts";
 import { digestOfSources, giveBuildToOwner, recordBuild } from "./last-build.ts";
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
+import { lazyIgnore } from "./lazy-ignore.ts";
 import { buildLibraries } from "./library/build.ts";
 import { serverLoader, toolLoader } from "./loaders.ts";
 import { TARGET } from "./node-version.ts";
@@ -67,19 +68,27 @@ const withoutBackup: Plugin = {
   },
 };
 
-/** re2js is for templates here. In the server's bundle, every member would read and keep it. */
-const RE2JS_LOADER = `
+/** Leaves an import out of a bundle. It is read from `file` of dist/, or from a release's asset. */
+function loadedFrom(file: string, filter: RegExp): Plugin {
+  const contents = `
 const { getAsset, isSea } = require("node:sea");
-if (!isSea()) module.exports = require("./re2js.cjs");
-else require("node:vm").compileFunction(getAsset("re2js.cjs", "utf8"), ["module"])(module);`;
-const withoutRe2js: Plugin = {
-  name: "without-re2js",
-  setup({ onLoad, onResolve }) {
-    onResolve({ filter: /^re2js$/ }, ({ path }) => ({ path, namespace: "loader" }));
-    onResolve({ filter: /^\.\/re2js\.cjs$/ }, () => ({ external: true }));
-    onLoad({ filter: /^re2js$/, namespace: "loader" }, () => ({ contents: RE2JS_LOADER }));
-  },
-};
+if (!isSea()) module.exports = require("./${file}");
+else require("node:vm").compileFunction(getAsset("${file}", "utf8"), ["module"])(module);`;
+  return {
+    name: `loaded-from-${file}`,
+    setup({ onLoad, onResolve }) {
+      onResolve({ filter, namespace: "file" }, ({ path }) => ({ path, namespace: file }));
+      onResolve({ filter: /^\./, namespace: file }, () => ({ external: true }));
+      onLoad({ filter, namespace: file }, () => ({ contents }));
+    },
+  };
+}
+
+/** re2js is for templates here. In the server's bundle, every member would read and keep it. */
+const withoutRe2js = loadedFrom("re2js.cjs", /^re2js$/);
+/** The tables of East Asian encodings take 150 kB, so the tools and the console share one copy. */
+const TABLES = "node_modules/@exodus/bytes/fallback/multi-byte.encodings.json";
+const withoutTables = loadedFrom("multi-byte.cjs", /\/multi-byte\.encodings\.json$/);
 
 /**
  * A release starts the console from the tools' snapshot. There, a thread that loads node:net or
@@ -100,8 +109,9 @@ const onlyWhatIsUsed: Plugin = {
 
 const PLUGINS: Record<string, Plugin[]> = {
   quord: [callers, asciiLiquid, withoutRe2js],
-  quordctl: [withoutBackup],
+  quordctl: [withoutBackup, withoutTables],
   quordutl: [withoutBackup],
+  "whole-tools": [withoutTables],
 };
 
 /** The bundles contain these libraries, whose licenses have to come with them. */
@@ -186,9 +196,13 @@ await bundleWith({ entryPoints: ["src/apps/console/index.ts"], outfile: "dist/co
 await bundleWith({
   entryPoints: ["src/apps/console/jobs/console-thread.ts"],
   outfile: "dist/console-thread.cjs",
-  plugins: [onlyWhatIsUsed],
+  plugins: [onlyWhatIsUsed, withoutTables],
 });
 await bundleWith({ entryPoints: ["re2js"], outfile: "dist/re2js.cjs", sourcemap: false });
+writeFileSync(
+  `${root}dist/multi-byte.cjs`,
+  `module.exports = ${readFileSync(root + TABLES, "utf8")}`,
+);
 for (const [library, file] of Object.entries(LICENSES)) {
   const name = library.replace("@", "").replace("/", "-");
   copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${name}.LICENSE`);
@@ -211,7 +225,8 @@ function tell(text: string): void {
 
 /** Builds a bundle for Node with the common options and these, and records what is in it. */
 async function bundleWith(options: BuildOptions): Promise<void> {
-  metafiles.push((await build({ ...BUNDLE, ...options, metafile: true })).metafile);
+  const plugins = [lazyIgnore, ...(options.plugins ?? [])];
+  metafiles.push((await build({ ...BUNDLE, ...options, plugins, metafile: true })).metafile);
 }
 
 /** Builds the start-up snapshot of the tools. They also work without it, but start more slowly. */

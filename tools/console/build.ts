@@ -31,6 +31,7 @@ export async function buildConsolePage(): Promise<Metafile> {
     entryNames: "[name]-[hash]",
     loader: { ".svg": "copy" },
     inject: [`${MODULE}/shell/buffer.ts`],
+    alias: { "@exodus/bytes/multi-byte.js": `./${MODULE}/shell/multi-byte.ts` },
     plugins: [onlyWhatIsUsed],
     bundle: true,
     splitting: true,

@@ -6,6 +6,7 @@ import { writeFileSync } from "node:fs";
 import { createRequire, isBuiltin } from "node:module";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
+import { lazyIgnore } from "../lazy-ignore.ts";
 import { IS_TOO_OLD, TARGET, tooOldText } from "../node-version.ts";
 import { LIBRARIES, ROOT, writeTypes } from "./types.ts";
 
@@ -65,7 +66,7 @@ async function bundle(name: string, module: string): Promise<void> {
     inject: [join(import.meta.dirname, "globals.ts")],
     // The test server is the largest file of the package.
     ...(name === "testing" && { minifyWhitespace: true, lineLimit: 200 }),
-    plugins: [builtins],
+    plugins: [builtins, lazyIgnore],
     logLevel: "warning",
   });
 }

@@ -27,6 +27,7 @@ interface Config {
 const consoleFiles = (): string[] => [
   "console.cjs",
   "console-thread.cjs",
+  "multi-byte.cjs",
   ...globSync("console/**/*.*", { cwd: join(import.meta.dirname, "../../dist") }),
 ];
 

@@ -11,6 +11,7 @@ const ENTRIES = [
   "src/apps/console/jobs/console-thread.ts",
   "src/apps/console-ui/main.tsx",
   "src/apps/console-ui/shell/buffer.ts",
+  "src/apps/console-ui/shell/multi-byte.ts",
 ];
 
 export function unusedFiles(sources: readonly Source[]): string[] {

@@ -76,6 +76,23 @@ export const browserScenarios: Scenarios = {
     await client.delete({ prefix: "meaning/" });
   },
 
+  "the page reads a costly file in the Big5 of Hong Kong": async ({ page, goto, client }) => {
+    const dialog = page.getByRole("dialog");
+    const text = `A=\x88\x62\x88\x64\x88\xa3\x88\xa5\x9d\xef${"\n".repeat(1_000_001)}`;
+    const file = { name: ".env", mimeType: "text/plain", buffer: Buffer.from(text, "latin1") };
+    await goto("/keys?prefix=big5/");
+    await page
+      .getByRole("button", { name: /^Import/ })
+      .first()
+      .click();
+    await dialog.getByLabel("File", { exact: true }).setInputFiles(file);
+    await dialog.getByLabel("Encoding").fill("big5");
+    await dialog.getByRole("button", { name: "Import 1 change" }).click();
+    await dialog.waitFor({ state: "detached" });
+    assert.equal((await client.get("big5/A"))?.text, "Ê\u0304Ê\u030cê\u0304ê\u030c嘅");
+    await client.delete({ prefix: "big5/" });
+  },
+
   "the page parses and writes files that are too costly for the console": async (scenario) => {
     const { page, goto, client } = scenario;
     const dialog = page.getByRole("dialog");
