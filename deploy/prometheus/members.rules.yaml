@@ -107,8 +107,13 @@ groups:
             NOSPACE means that the database is full and refuses puts. CORRUPT means that the data of the members differs. Run
             `quordctl doctor`, which prints the steps for both.
 
+      # History does not count where it makes room by itself. In a busy store, the last hour of it can fill the file.
       - alert: QuordIsNearItsQuota
-        expr: etcd_mvcc_db_total_size_in_bytes{job=~".*quord.*"} / (etcd_server_quota_backend_bytes > 0) > 0.8
+        expr: >-
+          (
+            (etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*quord.*"} - quord_db_history_bytes and quord_low_space_compaction_enabled == 1)
+            or etcd_mvcc_db_total_size_in_bytes{job=~".*quord.*"}
+          ) / (etcd_server_quota_backend_bytes > 0) > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:

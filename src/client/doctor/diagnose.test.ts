@@ -22,6 +22,13 @@ const syncs = (fast: number, slow: number, stalled: number): Pick<Metrics, "logS
   logSyncs: { bounds: [0.016, 0.128], counts: [fast, fast + slow], total: fast + slow + stalled },
 });
 
+const fullOfHistory = (share: number, compactsOnLowSpace: boolean): ExaminedMember[] => [
+  member(1, {
+    status: { dbSize: 0.98 * QUOTA, dbSizeInUse: 0.95 * QUOTA },
+    metrics: { historyBytes: share * QUOTA, compactsOnLowSpace },
+  }),
+];
+
 /** A healthy member of a fresh cluster, whose leader is m1. */
 function member(id: number, { status, metrics }: Changes = {}): ExaminedMember {
   const usual = { header: { revision: 1 }, leader: 1n, version: "3.7.3", dbSizeQuota: QUOTA };
@@ -136,6 +143,9 @@ const CASES: readonly (readonly [story: string, members: ExaminedMember[], findi
   ["95% of the quota of etcd 3.5",
     [member(1, { status: { dbSize: 95, dbSizeQuota: 0 }, metrics: { quotaBytes: 100 } })],
     "critical quota"],
+  ["a file that recent history fills", fullOfHistory(0.6, true), ""],
+  ["the same beside keys that take 85%", fullOfHistory(0.1, true), "critical quota"],
+  ["the same where history does not make room", fullOfHistory(0.6, false), "critical quota"],
   ["no quota", [member(1, { status: { dbSize: QUOTA, dbSizeQuota: -1 } })], ""],
   ["a million keys, written once", store(1e6, { keys: 1e6, ...weekOld }, QUOTA / 2), ""],
   ["old values in the first hour", store(1e6, { keys: 10 }), "note compaction"],

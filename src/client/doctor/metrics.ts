@@ -30,6 +30,8 @@ export interface Metrics {
   readonly comparison: string | undefined;
   readonly startedAtMs: number;
   readonly quotaBytes: number;
+  /** The part of the size in use that compactions can free; 0 if the member does not report it. */
+  readonly historyBytes: number;
   readonly memoryBytes: number;
   /** The requests that were refused for lack of memory. etcd refuses none. */
   readonly shedRequests: number;
@@ -83,6 +85,7 @@ export function parseMetrics(page: string): Metrics {
     comparison: labels("quord_state_comparison", "result")[0],
     startedAtMs: sum("process_start_time_seconds") * 1000,
     quotaBytes: sum("etcd_server_quota_backend_bytes"),
+    historyBytes: sum("quord_db_history_bytes"),
     memoryBytes: sum("process_resident_memory_bytes"),
     shedRequests: sum("quord_requests_shed_total"),
     keys: sum("etcd_debugging_mvcc_keys_total"),

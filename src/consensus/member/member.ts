@@ -64,7 +64,7 @@ export class Member {
   readonly leaseExpiry: LeaseExpiry;
   readonly renewals: LeaseRenewals;
   readonly quotaAlarm: QuotaAlarm;
-  readonly space: Pick<SpaceGauge, "noteFullShare">;
+  readonly space: Pick<SpaceGauge, "noteFullShare" | "quota">;
   readonly spaceWaiters: SpaceWaiters;
   readonly #loop: RaftLoop;
   readonly #reads: LinearizableReads;

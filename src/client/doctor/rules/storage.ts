@@ -105,12 +105,20 @@ export function quotaOf({ status, metrics }: ExaminedMember): number | undefined
 const shareOf = (member: ExaminedMember): number =>
   (member.status?.dbSize ?? 0) / (quotaOf(member) ?? Infinity);
 
+/** A busy store can fill its file with the last hour of history, which makes room for writes. */
+function isNearQuota(member: ExaminedMember): boolean {
+  const { status, metrics } = member;
+  const freeableBytes = metrics?.compactsOnLowSpace ? metrics.historyBytes : 0;
+  const bytes = freeableBytes > 0 ? (status?.dbSizeInUse ?? 0) - freeableBytes : status?.dbSize;
+  return (bytes ?? 0) >= QUOTA_SHARE.warning * (quotaOf(member) ?? Infinity);
+}
+
 const hasNoSpace = (members: readonly ExaminedMember[]): boolean =>
   alarmsOf(members).some(({ type }) => type === "NOSPACE");
 
 /** Whether `alarms` or `quota` has a finding that can name the largest prefix. */
 export const isFilling = (members: readonly ExaminedMember[]): boolean =>
-  hasNoSpace(members) || members.some((member) => shareOf(member) >= QUOTA_SHARE.warning);
+  hasNoSpace(members) || members.some(isNearQuota);
 
 /** A prefix is shown up to this length. */
 const PREFIX_BYTES_MAX = 200;
@@ -126,7 +134,7 @@ function sentenceOn(largest: Largest | undefined): string {
 }
 
 export function quota({ members, largest }: Examination): Finding[] {
-  const full = members.filter((member) => shareOf(member) >= QUOTA_SHARE.warning);
+  const full = members.filter(isNearQuota);
   if (full.length === 0) return [];
   const worst = fullestOf(full)!;
   const sizes = `${formatBytes(worst.status!.dbSize)} of ${formatBytes(quotaOf(worst)!)}`;

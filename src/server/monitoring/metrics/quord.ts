@@ -107,6 +107,12 @@ const ROWS: readonly MetricRow[] = [
     ({ config }) => Number(config.compactsOnLowSpace),
   ],
   [
+    "gauge",
+    "quord_db_history_bytes",
+    "The part of the database's size in use that compactions can free.",
+    ({ member }) => Math.floor(member.space.quota.historyBytes),
+  ],
+  [
     "counter",
     "quord_low_space_compactions_total",
     "Compactions that this member has proposed because space was short.",
