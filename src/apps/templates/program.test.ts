@@ -80,8 +80,8 @@ for (const verdict of ["failed", "passing"] as const) {
 
 test("a reload that keeps failing holds back no repair, and prolongs no turn", async (t) => {
   const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
-  let prolonged = 0;
-  const drain = { ...IDLE, noteWrite: () => void prolonged++ };
+  let turnCountsFrom = Infinity;
+  const drain = { ...IDLE, noteWrite: () => void (turnCountsFrom = performance.now()) };
   const machine = new Machine(t, fixture, "web1", { open: () => drain, begin: async () => true });
   const healthy = Object.assign(new ManualCheck(), { isUp: false, withinMs: 6_000 });
   await fixture.client.put(KEY, "<crash>");
@@ -91,9 +91,10 @@ test("a reload that keeps failing holds back no repair, and prolongs no turn", a
   healthy.withinMs = 3_600_000;
   // The fourth try comes after 7 s, when the verdict is due.
   await until(() => machine.read("reloads").startsWith("<crash>".repeat(4)));
+  const repairedAt = performance.now();
   await fixture.client.put(KEY, "<good>");
   await until(() => machine.read("reloads").endsWith("<good>"));
-  assert.equal(prolonged, 1);
+  assert.ok(turnCountsFrom < repairedAt);
 });
 
 for (const broken of ["the entry with drain", "another entry"]) {
@@ -130,21 +131,22 @@ test("a machine that waits for its turn follows its program's health, and report
     hasFailed = reload.hasFailed;
     return false;
   };
-  const notePassing = t.mock.fn();
-  const drain = { ...IDLE, notePassing };
+  let isDrained = false;
+  const drain = { ...IDLE, notePassing: () => void (isDrained = false) };
   const machine = new Machine(t, fixture, "web1", { open: () => drain, begin });
   const healthy = new ManualCheck();
   await fixture.client.put(KEY, "1");
   machine.start({ healthy, drain: ["shop"], drainDelayMs: 0, report: true });
   await until(() => hasFailed === false && healthy.runs > 0);
-  notePassing.mock.resetCalls();
+  // The drain is that of an earlier agent.
+  isDrained = true;
   for (const isUp of [false, true]) {
     healthy.isUp = isUp;
     await until(() => hasFailed === !isUp);
   }
-  assert.deepEqual([machine.reports, notePassing.mock.callCount()], [["behind"], 0]);
+  assert.deepEqual([machine.reports, isDrained], [["behind"], true]);
   isRefused = true;
-  await until(() => notePassing.mock.callCount() > 0);
+  await until(() => !isDrained);
 });
 
 test("steady changes let a program pass after its reload has failed for a long time", async (t) => {

@@ -379,20 +379,13 @@ describe("evidence", { concurrency: 4 }, () => {
   test("a failed run counts for each file that shares the check", async (t) => {
     const [{ fixture, client, web1 }, healthy] = [await setUp(t), new ManualCheck()];
     await client.put("other", "1");
-    // The regular runs of the entry `second` have a signal of their own, and it starts first.
-    const signals: AbortSignal[] = [];
-    let flaws = 0;
-    healthy.run = async (signal?: AbortSignal) => {
-      if (!signals.includes(signal!)) signals.push(signal!);
-      return signal === signals[0] && flaws-- > 0 ? DOWN : undefined;
-    };
     healthy.failures = Infinity;
     for (const name of ["out", "second"]) web1.write(name, "1");
     web1.start({ key: "other", target: "second", stages: false, healthy }, {});
     await (await openStage(fixture, "2", { holdMs: 300 })).name("web1");
     await web1.says(/held/);
-    flaws = 1;
-    await until(() => flaws < 0);
+    healthy.flaws = 1;
+    await until(() => healthy.flaws === 0);
     assert.deepEqual(await web1.says(/held/), ["staged s1", "staged s1, held"]);
   });
 

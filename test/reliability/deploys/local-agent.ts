@@ -17,11 +17,6 @@ export class LocalAgent implements Agent {
   #process: { readonly gate: Gate; readonly client: Client; close(): Promise<void> } | undefined;
   /** How often the health check has run after each reload. It outlasts the agent. */
   readonly #probes: number[] = [];
-  /**
-   * The runs of each series, such as those of a hold. A flapping program fails each second run of
-   * each series. With one count for all, timing would decide whether a series fails twice in a row.
-   */
-  readonly #series = new WeakMap<AbortSignal, number>();
 
   constructor(machine: Machine, parent: Client, onStep: OnStep) {
     [this.machine, this.#parent, this.#onStep] = [machine, parent, onStep];
@@ -69,22 +64,20 @@ export class LocalAgent implements Agent {
   /** Does what `Machine.probe` does, without a process for each run. */
   #healthCheck(gate: Gate): HealthCheck {
     const failure = { summary: "exit status 1", details: "" };
-    const run: HealthCheck["run"] = async (signal) => {
-      const passes = !gate.isDead && this.#probe(signal);
+    const run: HealthCheck["run"] = async () => {
+      const passes = !gate.isDead && this.#probe();
       await gate.pass("agent: in a health check").catch(() => {});
       return passes ? undefined : failure;
     };
     return { ...HEALTH, run };
   }
 
-  #probe(series: AbortSignal): boolean {
+  #probe(): boolean {
     const { loads, name, isDown } = this.machine;
     if (isDown) return false;
     const count = (this.#probes[loads.length] = (this.#probes[loads.length] ?? 0) + 1);
     const flaw = loads.length === 0 ? "health" : flawOf(loads.at(-1)!, name);
-    const inSeries = (this.#series.get(series) ?? 0) + 1;
-    this.#series.set(series, inSeries);
-    if (flaw === "flap") return inSeries % 2 === 1;
+    if (flaw === "flap") return count % 2 === 1;
     return flaw === "late" ? count <= LATE_PASSES : flaw !== "health";
   }
 }

@@ -1,6 +1,14 @@
 import { formatDuration } from "../../../common/base/index.ts";
-import { after, sleep } from "../../../common/timers/index.ts";
+import { after } from "../../../common/timers/index.ts";
 import { StoredReason } from "../../../client/directory/index.ts";
+import {
+  CheckLoop,
+  isDecisive,
+  NO_RUNS,
+  type Pace,
+  type Streak,
+  streakAfter,
+} from "../../programs/index.ts";
 
 /**
  * Tries a service once. Rejects with the reason of a failure, which is stored and logged. Ends
@@ -8,14 +16,8 @@ import { StoredReason } from "../../../client/directory/index.ts";
  */
 export type Probe = (signal: AbortSignal) => Promise<void>;
 
-export interface Schedule {
-  /** From the start of one run to the start of the next. Runs never overlap. */
-  readonly intervalMs: number;
+export interface Schedule extends Pace {
   readonly timeoutMs: number;
-  /** The number of failures in a row that make a passing instance fail. */
-  readonly failures: number;
-  /** The number of passes in a row that make a failing instance pass. */
-  readonly passes: number;
 }
 
 export interface Verdict {
@@ -34,8 +36,8 @@ export class Check {
   readonly runs = { passing: 0, failing: 0 };
   readonly #schedule: Schedule;
   readonly #onVerdict: (verdict: Verdict) => void;
-  /** The last result, and how many runs in a row have had its health. */
-  #streak: { readonly result: Verdict; readonly length: number } | undefined;
+  #lastResult: Verdict | undefined;
+  #streak: Streak = NO_RUNS;
   #isNew = false;
   /** Defined while the verdict is "failing". */
   #reason: StoredReason | undefined;
@@ -54,22 +56,18 @@ export class Check {
   resume(earlier: Verdict | undefined): void {
     if (this.verdict !== undefined) return;
     this.#isNew = earlier === undefined;
-    const verdict = earlier ?? this.#streak?.result;
+    const verdict = earlier ?? this.#lastResult;
     if (verdict !== undefined) this.#decide(verdict, performance.now());
   }
 
   /** Resolves when the signal has aborted, and the last run has ended. */
-  async run(probe: Probe, signal: AbortSignal): Promise<void> {
-    const { intervalMs, timeoutMs } = this.#schedule;
-    // The first pause is shortened at random, so that an agent's checks do not all run at once.
-    for (let pauseMs = intervalMs * (1 - Math.random() / 2); ; pauseMs = intervalMs) {
-      const pause = sleep(pauseMs, signal);
-      const result = await attempt(probe, timeoutMs, signal);
-      if (signal.aborted) return;
-      this.record(result);
-      await pause;
-      if (signal.aborted) return;
-    }
+  run(probe: Probe, signal: AbortSignal): Promise<void> {
+    const loop = new CheckLoop(this.#schedule);
+    loop.start();
+    return loop.run(async () => {
+      const result = await attempt(probe, this.#schedule.timeoutMs, signal);
+      if (!signal.aborted) this.record(result);
+    }, signal);
   }
 
   /**
@@ -78,16 +76,15 @@ export class Check {
    */
   record(result: Verdict, nowMs: number = performance.now()): void {
     const { health } = result;
-    const length = this.#streak?.result.health === health ? this.#streak.length + 1 : 1;
-    this.#streak = { result, length };
+    this.#lastResult = result;
+    this.#streak = streakAfter(this.#streak, { hasPassed: health === "passing" });
     this.runs[health]++;
     if (health === this.verdict?.health) {
       const reason = this.#reason?.update(result.reason, nowMs) ?? "";
       if (reason !== this.verdict.reason) this.#report({ health, reason });
       return;
     }
-    const needed = health === "passing" ? this.#schedule.passes : this.#schedule.failures;
-    if (length >= needed || (this.#isNew && this.verdict === undefined))
+    if (isDecisive(this.#streak, this.#schedule) || (this.#isNew && this.verdict === undefined))
       this.#decide(result, nowMs);
   }
 

@@ -1,5 +1,4 @@
 /** The key `healthy` of a file: a check of the program that reads the file. */
-import { SerialQueue } from "../../../common/base/index.ts";
 import type { HealthCheck, Unhealthy } from "../../programs/index.ts";
 import type { Setting } from "../setting.ts";
 import { attempt } from "./check.ts";
@@ -34,14 +33,11 @@ export function readHealthy(setting: Setting): HealthySettings {
 export function healthCheckOf(settings: HealthySettings): HealthCheck {
   const probe = probeOf(settings.target);
   const { withinMs, intervalMs, timeoutMs, failures, passes } = settings;
-  // A hold adds runs of its own, and runs must not overlap. Each caller queues one run at a time.
-  const queue = new SerialQueue();
   const run = async (signal: AbortSignal): Promise<Unhealthy | undefined> => {
-    if (signal.aborted) return unhealthyOf("canceled");
     const { health, reason } = await attempt(probe, timeoutMs, signal);
     return health === "passing" ? undefined : unhealthyOf(reason);
   };
-  return { withinMs, intervalMs, failures, passes, run: (signal) => queue.run(() => run(signal)) };
+  return { withinMs, intervalMs, failures, passes, run };
 }
 
 function unhealthyOf(reason: string): Unhealthy {

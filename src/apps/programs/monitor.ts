@@ -1,0 +1,130 @@
+/**
+ * One rule decides what the runs of a check say about a file:
+ *
+ *   A run counts for a file only if the run began after the file's reload.
+ *
+ * Each reload gives the file a new `Seen`, and a run tells its result only to those that existed at
+ * its beginning. So one run serves all files, and the old process cannot vouch for a new file.
+ */
+import { after, type Timer } from "../../common/timers/index.ts";
+import { CheckLoop, NO_RUNS, streakAfter } from "./check-loop.ts";
+import type { ProgramFile } from "./file.ts";
+import { type HealthCheck, type Seen, verdictOf } from "./health.ts";
+
+/** Runs one check for all files that it judges, and for their holds. */
+export class Monitor {
+  readonly files: ProgramFile[] = [];
+  readonly #check: HealthCheck | undefined;
+  readonly #onVerdicts: (files: readonly ProgramFile[]) => void;
+  readonly #loop: CheckLoop;
+  readonly #signal: AbortSignal;
+  /** Aborting it ends the run in progress, whose result is then ignored. */
+  #running = new AbortController();
+  #deadline: Timer | undefined;
+
+  /**
+   * Without a check, it only paces the holds. `onVerdicts` gets the files whose verdict a run or
+   * the time has changed.
+   */
+  constructor(
+    check: HealthCheck | undefined,
+    signal: AbortSignal,
+    onVerdicts: (files: readonly ProgramFile[]) => void,
+  ) {
+    this.#check = check;
+    this.#signal = signal;
+    this.#onVerdicts = onVerdicts;
+    const holdsDueAt = (): number => Math.min(...this.files.map(({ hold }) => hold.runDueAt));
+    this.#loop = new CheckLoop(check ?? { intervalMs: Infinity }, holdsDueAt);
+  }
+
+  /** Resolves when the signal has aborted, and the last run has ended. */
+  run(): Promise<void> {
+    this.#signal.addEventListener("abort", () => this.stop(this.files));
+    return this.#loop.run((run) => this.#runOnce(run), this.#signal);
+  }
+
+  /** Call this when a hold needs an earlier run. */
+  wake(): void {
+    this.#loop.wake();
+  }
+
+  /** Gives each file that is stopped its time to pass. The other files keep their verdicts. */
+  start(): void {
+    const stopped = this.files.filter(({ seen }) => seen === undefined);
+    if (this.#check === undefined || stopped.length === 0 || this.#signal.aborted) return;
+    const verdict = { kind: "starting", dueAt: performance.now() + this.#check.withinMs } as const;
+    for (const file of stopped)
+      file.seen = { streak: NO_RUNS, cause: undefined, mayRestartUntil: -Infinity, verdict };
+    this.#loop.start();
+    this.#planDeadline();
+  }
+
+  /** Forgets what the check has shown about these files. Files of other monitors are ignored. */
+  stop(files: readonly ProgramFile[]): void {
+    if (this.#check === undefined) return;
+    for (const file of files) if (file.check === this.#check) file.seen = undefined;
+    this.#planDeadline();
+    if (this.#allSeen().length > 0) return;
+    // A run that waits for the old process would use up the time of the new one.
+    this.#running.abort();
+    this.#running = new AbortController();
+    this.#loop.stop();
+  }
+
+  /**
+   * A reload changes no verdict of the program's other files by itself. But if the check fails
+   * during the reload, or for `withinMs` after it, those files are `starting` and have not failed.
+   */
+  allowRestart(): Disposable {
+    for (const seen of this.#allSeen()) seen.mayRestartUntil = Infinity;
+    return {
+      [Symbol.dispose]: () => {
+        for (const seen of this.#allSeen())
+          seen.mayRestartUntil = performance.now() + this.#check!.withinMs;
+        this.#judge();
+      },
+    };
+  }
+
+  async #runOnce({ isRegular }: { readonly isRegular: boolean }): Promise<void> {
+    const { signal } = this.#running;
+    const served = this.#allSeen();
+    const holds = this.files.map(({ hold }) => hold.beginRun());
+    const cause = await this.#check?.run(signal);
+    if (signal.aborted || this.#signal.aborted) return;
+    for (const seen of served) {
+      seen.cause = cause ?? seen.cause;
+      // The runs for a hold are so frequent that they would make a short outage a failure.
+      if (isRegular) seen.streak = streakAfter(seen.streak, { hasPassed: cause === undefined });
+    }
+    for (const endRun of holds) endRun(cause);
+    this.#judge();
+  }
+
+  #judge(): void {
+    const now = performance.now();
+    const changed: ProgramFile[] = [];
+    for (const file of this.files) {
+      if (file.seen === undefined) continue;
+      const verdict = verdictOf(file.seen, this.#check!, now);
+      if (verdict.kind !== file.seen.verdict.kind) changed.push(file);
+      file.seen.verdict = verdict;
+    }
+    this.#planDeadline();
+    if (changed.length > 0) this.#onVerdicts(changed);
+  }
+
+  #planDeadline(): void {
+    this.#deadline?.stop();
+    const limits = this.#allSeen().flatMap(({ verdict }) =>
+      verdict.kind === "starting" ? (verdict.dueAt ?? []) : [],
+    );
+    if (limits.length === 0) return;
+    this.#deadline = after(Math.min(...limits) - performance.now(), () => this.#judge());
+  }
+
+  #allSeen(): Seen[] {
+    return this.files.flatMap(({ seen }) => seen ?? []);
+  }
+}
