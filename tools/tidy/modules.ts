@@ -158,7 +158,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     language: {
       kind: "edge",
-      imports: "base command-line key-files recipes directory",
+      imports: "base timers command-line key-files recipes directory",
       folders: "liquid .",
     },
     targets: { kind: "edge", imports: "base timers system files" },
