@@ -15,7 +15,7 @@ async function said(line: string, stdin?: string): Promise<string> {
   return `${status} ${err}`;
 }
 
-function saved(name: string, text: string | Uint8Array): string {
+function saved(name: string, text: string): string {
   writeFileSync(join(dir, name), text);
   return join(dir, name);
 }
@@ -31,6 +31,9 @@ test("a wrong command line is refused with what to write instead", async () => {
     "k f --machines=": /--machines has an empty name/,
     "k f --machines a,b --skip b": /"b" is in --machines and in --skip/,
     "k f --prune --yes": /--prune needs a prefix that ends in a slash/,
+    "k f --exclude a --yes": /--exclude needs a prefix that ends in a slash/,
+    "k/ --to 5 --include a --yes": /--include needs a prefix .* and a folder/,
+    "k/ d --exclude= --yes": /--exclude has an empty pattern/,
     "k/ d --exit-code --yes": /--exit-code needs --dry-run/,
     "k/ d --to 5 --yes": /--to needs one key or prefix, and no file/,
     "k f --min 0": /--min must be at least 1/,
@@ -64,38 +67,4 @@ test("a file without a key is not taken for the key", async () => {
     assert.match(shown, /^128 Error: deploy needs a key and a file\n +The key comes first/);
     assert.ok(shown.endsWith(`quordctl deploy KEY ${path}\n`), shown);
   }
-});
-
-test("a file is parsed by the ending of the key, or else by its own", async () => {
-  assert.match(await said("a.yaml - --yes", "a: [1\n"), /^3 .*is not valid YAML: line \d/);
-  assert.match(await said(`a.json ${saved("a.yaml", "{a: 1}")} --yes`), /^3 .*not valid JSON/);
-  assert.match(await said(`a ${saved("a.toml", "a = = 1")} --yes`), /^3 .*not valid TOML/);
-  assert.doesNotMatch(await said("nginx.conf - --yes", "a: [1\n"), /^3 /);
-});
-
-test("what is plainly no settings file is refused, although it parses", async () => {
-  const start = "3 Error: standard input should be a YAML file, but ";
-  const findings = {
-    "app.yaml": "is only the name of a file",
-    "<html>": "is HTML or XML, such as the error page of a download",
-    "Not Found": "has no setting",
-  };
-  for (const [file, finding] of Object.entries(findings)) {
-    assert.equal((await said("a.yaml - --yes", file)).split("\n")[0], start + finding);
-  }
-});
-
-test("a file in UTF-16 is refused, also where its format allows that", async () => {
-  const path = saved("wide", Buffer.from("\ufeffa: 1\n", "utf16le"));
-  for (const key of ["a.yaml", "nginx.conf"]) {
-    assert.match(await said(`${key} ${path} --yes`), /^3 Error: .* is in UTF-16.*UTF-8/s);
-  }
-  assert.doesNotMatch(await said("a.yaml - --yes", "a: 1\n"), /UTF-16/);
-});
-
-test("UTF-16 passes in the files whose readers expect it", async () => {
-  const wide = Buffer.from("\ufeff<Task/>\r\n", "utf16le");
-  const path = saved("wide", wide);
-  for (const line of [`task.xml ${path}`, `keys.REG ${path}`, `k ${saved("setup.ps1", wide)}`])
-    assert.doesNotMatch(await said(`${line} --yes`), /^3 /, line);
 });

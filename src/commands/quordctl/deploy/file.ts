@@ -28,7 +28,7 @@ export async function readDeployFile(ctl: Ctl, key: string, path: string): Promi
     )) ?? refuse([overLimit(name, ctl.sendBytesMax), RAISE_LIMIT]);
   const placeholder = placeholderOf(file);
   if (placeholder !== undefined) refuse([`${name} ${placeholder.what}`, ...placeholder.ways]);
-  if (bytesToAnyText(file).trim() === "") {
+  if (path === "-" && bytesToAnyText(file).trim() === "") {
     refuse([
       `${name} is empty`,
       "Check the command that should have written it. If the file is meant to have no settings, " +

@@ -1,11 +1,19 @@
-/** Writes a flag with patterns that a message offers as the way out. */
+/** The parts of a refusal of some files: a line for each, and a flag whose patterns name all. */
 import { posix } from "node:path";
-import { shellWord } from "../../../common/command-line/index.ts";
+import { type Advice, shellWord } from "../../../common/command-line/index.ts";
+import { counted } from "./messages.ts";
 
 /** A message has a line for at most this many files. */
-export const SHOWN_MAX = 10;
-/** These mean something in a pattern or in a list, or cannot be pasted. `?` matches each of them. */
-const SPECIAL = /[*[\]\\,"\ufffd\p{Cc}]|\s$/gu;
+const SHOWN_MAX = 10;
+/** These mean something in a pattern or a list, or may break a line. `?` matches each of them. */
+const SPECIAL = /[*[\]\\,"\ufffd\p{Cc}\s]/gu;
+
+/** `lines` has one line for each file, and is not empty. */
+export function linesFor(lines: readonly string[]): Advice {
+  const hidden = lines.length - SHOWN_MAX;
+  const more = hidden > 0 ? [`and ${counted(hidden, "other file")}`] : [];
+  return [lines[0]!, ...lines.slice(1, SHOWN_MAX), ...more];
+}
 
 /**
  * For example `--exclude=/a.yml,/b/c.yml`, as one word for a shell. `paths` lie within the folder.

@@ -101,11 +101,10 @@ export async function stageDiff(read: Read, open: OpenStage, hex: boolean): Prom
     if (file.staged === undefined && !file.isDelete) return [TAMPERED];
     return file.present || file.staged ? valueDiff(changeOf(file), hex) : [];
   };
-  const lines = fileChangesOf(await filesOfStage(read, open)).flatMap((change) => [
-    ...(open.stage.name.endsWith("/") ? [`${oneLine(change.key)}:`] : []),
-    ...(change.content ? linesOf(change.content) : []),
-    ...modeLines(change),
-  ]);
+  const lines = fileChangesOf(await filesOfStage(read, open)).flatMap((change) => {
+    const title = open.stage.name.endsWith("/") ? [`${oneLine(change.key)}:`] : [];
+    return title.concat(change.content ? linesOf(change.content) : [], modeLines(change));
+  });
   const hidden = lines.length - DIFF_LINES_MAX;
   if (hidden <= 0) return lines;
   return [...lines.slice(0, DIFF_LINES_MAX), `(${counted(hidden, "more line")})`];

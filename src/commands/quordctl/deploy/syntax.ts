@@ -8,8 +8,7 @@ import { type FileFormat, fileFormatOf, syntaxProblem } from "../../../wire/poli
 import { readWholeFile } from "../../../wire/settings-files/index.ts";
 import type { StagedFile } from "../../../client/rollouts/index.ts";
 import { fileProblem } from "../file-problem.ts";
-import { counted } from "./messages.ts";
-import { flagFor, SHOWN_MAX } from "./patterns.ts";
+import { flagFor, linesFor } from "./patterns.ts";
 import type { Task } from "./task.ts";
 
 /** Each parser of XML must read UTF-16, and Windows itself writes the other files in it. */
@@ -38,7 +37,7 @@ interface Source {
 
 /** Why the changes are refused; undefined if they may go. `path` is the task's file or folder. */
 export function syntaxAdvice(
-  task: Task,
+  task: Pick<Task, "name" | "patterns">,
   path: string,
   changes: readonly StagedFile[],
 ): Advice | undefined {
@@ -47,20 +46,17 @@ export function syntaxAdvice(
     // File records and the markers of folders end in a slash.
     if (staged === undefined || key.endsWith("/")) return [];
     const source = sourceOf(task.name, path, key);
-    const problem = problemOf(source, staged);
-    // A file that has become empty is more likely the result of a command that has failed.
-    if (problem === undefined || (isBlank(staged) && isBlank(present))) return [];
+    // A new file may be empty. If a file has become empty, the command that writes it has failed.
+    if (isBlank(staged) && isBlank(present)) return [];
+    const problem = key === task.name && isBlank(staged) ? "is empty" : problemOf(source, staged);
+    if (problem === undefined) return [];
     return isUnparsed(source.path) ? [] : [{ ...source, problem }];
   });
   if (problems.length === 0) return undefined;
-  const [first, ...others] = problems.slice(0, SHOWN_MAX).map((it) => `${it.shown} ${it.problem}`);
-  const hidden = problems.length - SHOWN_MAX;
-  if (hidden > 0) others.push(`and ${counted(hidden, "other file")}`);
   const paths = problems.map((it) => it.path);
   const file = problems.length === 1 ? "the file" : "the files";
   return [
-    first!,
-    ...others,
+    ...linesFor(problems.map(({ shown, problem }) => `${shown} ${problem}`)),
     `Nothing was deployed. Correct ${file}, and run the command again.`,
     `If your program can read ${file}, add ${flagFor("no-parse", paths, { mayWiden: true })}`,
   ];

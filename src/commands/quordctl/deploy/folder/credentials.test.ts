@@ -22,7 +22,7 @@ test("a private key is found in a copy, in a bundle and within other settings", 
     [newKey(), "none"],
   ];
   for (const [text, finding] of findings)
-    assert.equal(findCredentials(credentials, Buffer.from(text!)), finding, text);
+    assert.equal(findCredentials(credentials, "/a", Buffer.from(text!)), finding, text);
 });
 
 test("a short password counts only alone, or as the value of one of quordctl's variables", () => {
@@ -35,5 +35,15 @@ test("a short password counts only alone, or as the value of one of quordctl's v
     "ETCDCTL_USER=rooted": "none",
   };
   for (const [text, finding] of Object.entries(findings))
-    assert.equal(findCredentials(credentials, Buffer.from(text)), finding, text);
+    assert.equal(findCredentials(credentials, "/a", Buffer.from(text)), finding, text);
+});
+
+test("the certificate counts only alone, and so does each key in the folder of --certs", () => {
+  const credentials = { keys: [], words: [], certificate: "OWN", folder: "/certs" };
+  const findingOf = (path: string, text: string) =>
+    findCredentials(credentials, path, Buffer.from(text));
+  assert.equal(findingOf("/copy.crt", "OWN\n"), "whole");
+  assert.equal(findingOf("/trusted.crt", "OTHER\nOWN\n"), "none");
+  assert.equal(findingOf("/certs/ca.key", "OTHER"), "whole");
+  assert.equal(findingOf("/tls/web.key", "OTHER"), "none");
 });

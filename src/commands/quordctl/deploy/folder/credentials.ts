@@ -1,6 +1,6 @@
 /** Finds the command's own credentials in a file by its content, so that a copy is found too. */
-import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { dirname } from "node:path";
 import type { Ctl } from "../../ctl.ts";
 
 /** A shorter password, such as `postgres`, may be a word of any file. */
@@ -14,6 +14,10 @@ export interface Credentials {
   readonly keys: readonly (readonly string[])[];
   /** The password, `user:password`, and the token. */
   readonly words: readonly string[];
+  /** It is no secret, so a list of trusted certificates may have it. */
+  readonly certificate?: string | undefined;
+  /** The absolute path of `--certs`, which may also have the key of the authority. */
+  readonly folder?: string | undefined;
 }
 
 /** `whole`: the file is there for the credentials. `part`: the file has other content as well. */
@@ -24,9 +28,12 @@ export async function credentialsOf(ctl: Ctl): Promise<Credentials> {
   const { credentials, tls } = await ctl.connection();
   const { username, password, token } = credentials;
   const words = [password, password && `${username}:${password}`, token];
-  const texts = [tls?.current().key ?? "", ...keysIn(ctl.flags.certs)];
+  const { key = "", certificate } = tls?.current() ?? {};
+  const { certs } = ctl.flags;
   return {
-    keys: texts.flatMap(privateKeysIn),
+    keys: privateKeysIn(key),
+    certificate: certificate?.trim(),
+    folder: existsSync(certs) ? realpathSync.native(certs) : undefined,
     words: words.map((word) => word?.trim() ?? "").filter((word) => word !== ""),
   };
 }
@@ -37,7 +44,12 @@ export function privateKeysIn(text: string): Credentials["keys"] {
   return blocks.map(([, body]) => body!.trim().split(/\s+/));
 }
 
-export function findCredentials({ keys, words }: Credentials, file: Buffer): Finding {
+/** `real` is the file's absolute path, without links. */
+export function findCredentials(credentials: Credentials, real: string, file: Buffer): Finding {
+  const { keys, words, certificate, folder } = credentials;
+  if (real.endsWith(".key") && dirname(real) === folder) return "whole";
+  if (certificate && file.includes(certificate) && file.toString().trim() === certificate)
+    return "whole";
   const hasKey = keys.some((lines) => lines.every((line) => file.includes(line)));
   const found = words.filter((word) => file.includes(word));
   if (!hasKey && found.length === 0) return "none";
@@ -52,17 +64,4 @@ export function findCredentials({ keys, words }: Credentials, file: Buffer): Fin
 /** Whether a line such as `ETCDCTL_USER="ci:secret"` has `word` as its value's end. */
 function endsIn(line: string, word: string): boolean {
   return new RegExp(`[=:\\s"']${RegExp.escape(word)}(?:["'\\s]|$)`).test(line);
-}
-
-/** The folder of `--certs` may also have the keys of the authority and of other users. */
-function keysIn(folder: string): string[] {
-  if (folder === "") return [];
-  return globSync("*.key", { cwd: folder }).map((name) => {
-    try {
-      return readFileSync(join(folder, name), "utf8");
-    } catch {
-      // A key that this user cannot read cannot be deployed either.
-      return "";
-    }
-  });
 }

@@ -1,8 +1,8 @@
 /**
- * Which files of a folder `deploy` takes. In reading order: `walk.ts` decides about each entry, and
- * `links.ts` about a link. `repository.ts` says what Git knows, from `git-command.ts` or, without
- * Git, from `git-files.ts` and `git-index.ts`. `read.ts` turns the listing into keys, and has
- * `credentials.ts` find the command's own secrets.
+ * Which files of a folder `deploy` takes. In reading order: `walk.ts` decides about each entry,
+ * with `entries.ts` and `links.ts`. `repository.ts` says what Git knows, from `git-command.ts` or
+ * else from `git-files.ts` and `git-index.ts`. `read.ts` turns the listing into keys, and has
+ * `credentials.ts` find the command's own secrets. `refusals.ts` and `notes.ts` have the messages.
  */
 
 /** Each `path` is within the deployed folder, and has slashes between its parts. */

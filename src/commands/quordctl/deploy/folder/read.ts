@@ -1,9 +1,8 @@
 /** Turns the files of a folder into keys. */
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import {
   EMPTY_BYTES,
-  errnoText,
   executableRecordOf,
   formatBytes,
   quoteText,
@@ -13,10 +12,10 @@ import { matcherOf, type PathMatcher } from "../../../../common/files/index.ts";
 import type { Ctl } from "../../ctl.ts";
 import { RAISE_LIMIT } from "../../input.ts";
 import { placeholderOf } from "../file.ts";
-import { counted, fail } from "../messages.ts";
-import { flagFor, SHOWN_MAX } from "../patterns.ts";
+import { fail } from "../messages.ts";
 import type { Task } from "../task.ts";
 import { type Credentials, credentialsOf, findCredentials } from "./credentials.ts";
+import { isSystemError, unreadable } from "./entries.ts";
 import {
   FolderError,
   type LeftOut,
@@ -24,13 +23,12 @@ import {
   type Listing,
   type Problem,
 } from "./listing.ts";
-import { isSystemError, listFolder } from "./walk.ts";
+import { emptinessAdvice, problemsAdvice } from "./refusals.ts";
+import { listFolder } from "./walk.ts";
 
 /** All files are held in memory. */
 const FOLDER_BYTES_MAX = 256 * 2 ** 20;
 const OWNER_EXECUTES = 0o100;
-/** Git users keep a folder for a build's output with such a file. */
-const KEEPS_A_FOLDER = /^\.git(?:ignore|keep)$/;
 
 export interface Folder {
   /** The value of each key, with the file records and the markers of empty folders. */
@@ -78,7 +76,7 @@ function readListed(
     if (bytes > FOLDER_BYTES_MAX)
       throw new FolderError(`${quoteText(folder)} has more than ${formatBytes(FOLDER_BYTES_MAX)}`);
     const file = readFileSync(real);
-    const finding = findCredentials(credentials, file);
+    const finding = findCredentials(credentials, real, file);
     if (finding === "whole") return void leftOut.push({ path, reason: "credentials" });
     if (finding === "part") {
       const way = "If the machines need these credentials, deploy as another user.";
@@ -95,46 +93,11 @@ function readListed(
       if (problem !== undefined) problems.push({ path: file.path, ...problem });
     } catch (error) {
       if (!isSystemError(error)) throw error;
-      // Node.js has replaced the bytes of the name, so it finds no such file.
-      const isOddName = error.code === "ENOENT" && file.path.includes("\ufffd");
-      const what = isOddName
-        ? "has a name that is not UTF-8"
-        : `cannot be read: ${errnoText(error)}`;
-      problems.push({ path: file.path, what });
+      problems.push({ path: file.path, what: unreadable(file.path, error) });
     }
   }
   for (const path of emptyFolders) values.set(prefix + path, EMPTY_BYTES);
   return values;
-}
-
-function problemsAdvice(folder: string, problems: readonly Problem[]): Advice {
-  const shown = problems.slice(0, SHOWN_MAX);
-  const [first, ...others] = shown.map(
-    ({ path, what }) => `${quoteText(join(folder, path))} ${what}`,
-  );
-  if (problems.length > SHOWN_MAX)
-    others.push(`and ${counted(problems.length - SHOWN_MAX, "other")}`);
-  const ways = new Map(shown.map(({ ways = [] }) => [ways.join(), ways]));
-  const paths = problems.map(({ path }) => path);
-  return [
-    first!,
-    ...others,
-    `Nothing was deployed. If the machines can do without that, add ${flagFor("exclude", paths)}`,
-    ...[...ways.values()].flat(),
-  ];
-}
-
-/** With `--prune`, a checkout or a build that has failed would delete all keys. */
-function emptinessAdvice(folder: string, { files, leftOut }: Listing): Advice | undefined {
-  const left = new Set(leftOut.map(({ path }) => path));
-  const taken = files.filter(({ path }) => !left.has(path));
-  const hasIgnored = leftOut.some(({ reason }) => reason === "ignored");
-  if (hasIgnored && taken.every(({ path }) => KEEPS_A_FOLDER.test(basename(path)))) {
-    const what = `${quoteText(folder)} has no file but those that Git ignores`;
-    return [what, "If those are meant, as with the output of a build, add --include='*'"];
-  }
-  if (taken.length > 0) return undefined;
-  return [`${quoteText(folder)} has no file`, "Check the command that should have filled it."];
 }
 
 /**

@@ -38,6 +38,8 @@ export type Standing = "tracked" | "untracked" | "ignored" | "unsure";
 export class Repository {
   readonly top: string;
   readonly facts: GitFacts;
+  /** The absolute paths of the tracked entries that a sparse checkout lacks. */
+  readonly missing: string[] = [];
   readonly #trackedFolders = new Set<string>();
 
   /** `folder` is the part of the working tree of which the ignored files are needed. */
@@ -45,7 +47,8 @@ export class Repository {
     this.top = location.top;
     const inner = pathWithin(location.top, folder) ?? "";
     this.facts = askGit(location, inner, env) ?? readGitFiles(location, inner, env);
-    for (const path of this.facts.index?.keys() ?? []) {
+    for (const [path, { isSparse }] of this.facts.index ?? []) {
+      if (isSparse && !existsSync(join(this.top, path))) this.missing.push(resolve(this.top, path));
       for (let end = path.indexOf("/"); end >= 0; end = path.indexOf("/", end + 1))
         this.#trackedFolders.add(path.slice(0, end));
     }
@@ -65,12 +68,6 @@ export class Repository {
     if (this.tracks(real)) return "tracked";
     if (!this.facts.ignores(this.#pathOf(real), kind)) return "untracked";
     return this.facts.index === undefined ? "unsure" : "ignored";
-  }
-
-  /** The absolute paths of the tracked entries that a sparse checkout lacks. */
-  missingEntries(): string[] {
-    const sparse = [...(this.facts.index ?? [])].filter(([, entry]) => entry.isSparse);
-    return sparse.map(([path]) => resolve(this.top, path)).filter((path) => !existsSync(path));
   }
 
   #pathOf(real: string): string {

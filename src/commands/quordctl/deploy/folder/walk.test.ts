@@ -117,8 +117,12 @@ test("a link is followed to what the repository tracks, and to nothing else", ()
     { "prod/.env": "", "common/.env": "", "common/new": "" },
   );
   assertLists(join(dir, "prod"), [
-    ...["file", "folder/a", "folder/b", ".env (ignored)"],
-    ...["folder/.env (untracked)", "folder/new (untracked)"],
+    "file",
+    "folder/a",
+    "folder/b",
+    ".env (ignored)",
+    "folder/.env (untracked)",
+    "folder/new (untracked)",
     ...["far", "new", "git", "out", "up"].map((path) => `${path}: ${LEADS_OUT}`),
     "ignored: is a link to something that Git ignores",
     "broken: is a link to nothing",
@@ -131,7 +135,10 @@ test("outside Git, a link is followed only within the folder, which may be a lin
   writeTree(join(top, "shop"), { "all/a": "", ".git/x": "", ...links });
   execFileSync("mkfifo", [join(top, "shop/pipe")]);
   assertLists(join(top, "link"), [
-    ...["all/a", "on/a", `out: ${LEADS_OUT}`, `git: ${LEADS_OUT}`],
+    "all/a",
+    "on/a",
+    `out: ${LEADS_OUT}`,
+    `git: ${LEADS_OUT}`,
     ...["all/up", "on/up"].map((path) => `${path}: is a link to a folder around it`),
     "pipe: is neither a file nor a folder",
   ]);

@@ -3,31 +3,15 @@
  * `git add` would add. What a checkout lacks is a problem, because a missing file would be pruned.
  * The calls are synchronous, since a promise for each of 10,000 files costs more than the file.
  */
-import {
-  type Dirent,
-  existsSync,
-  opendirSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-} from "node:fs";
-import { basename, dirname, join } from "node:path";
-import {
-  errnoText,
-  isFileRecord,
-  quoteText,
-  type SystemError,
-} from "../../../../common/base/index.ts";
+import { type Dirent, readdirSync, realpathSync } from "node:fs";
+import { join } from "node:path";
+import { errnoText, isFileRecord, quoteText } from "../../../../common/base/index.ts";
 import type { PathMatcher } from "../../../../common/files/index.ts";
+import { isClutter, isSubmodule, isSystemError, stateOfFolder, unreadable } from "./entries.ts";
 import { destinationOf, isLinkAsFile, type Root } from "./links.ts";
 import { FolderError, type LeftOut, type Listing } from "./listing.ts";
 import { pathWithin, Repositories, type Repository, type Standing } from "./repository.ts";
 
-/** The files of file managers, and the backups, locks and swap files of editors. */
-const CLUTTER: readonly RegExp[] = [
-  /^(?:\.DS_Store|\._.+|Thumbs\.db)$/,
-  /~$|^#.*#$|^\.#|^\..+\.sw[a-p]$|\.(?:bak|kate-swp|orig|rej|save|swp)$/,
-];
 /** A larger or deeper folder is surely the wrong one. Links can also multiply the entries. */
 const ENTRIES_MAX = 100_000;
 const DEPTH_MAX = 100;
@@ -110,7 +94,7 @@ class Walk {
     this.#entries += entries.length;
     if (this.#entries > ENTRIES_MAX)
       throw new FolderError(`${this.#shown} has more than ${ENTRIES_MAX} entries`);
-    if (entries.length === 0 && isSubmodule(place))
+    if (entries.length === 0 && isSubmodule(real, place.repository))
       return this.#refuse(path, "is an empty submodule", "$ git submodule update --init");
 
     const has = (name: string): boolean => entries.some((entry) => entry.name === name);
@@ -125,7 +109,7 @@ class Walk {
         this.#visit({ ...inside, path: inner, real: join(real, entry.name) }, entry);
       } catch (error) {
         if (!isSystemError(error)) throw error;
-        this.#refuse(inner, unreadable(entry, error));
+        this.#refuse(inner, unreadable(inner, error, { isLink: entry.isSymbolicLink() }));
       }
     }
     const isTakenWhole = inside.repository === undefined && place.leftOutAs === undefined;
@@ -169,7 +153,7 @@ class Walk {
 
   #take(place: Place, type: Pick<Dirent, "isFile" | "isDirectory" | "isSymbolicLink">): void {
     const { path, real, repository } = place;
-    if (isFileRecord(`/${path}/`)) return this.#refuse(path, "has a name that quord keeps");
+    if (isFileRecord(`/${path}/`)) return this.#refuse(path, "has the name of a file record");
     if (type.isSymbolicLink() || isLinkAsFile(repository, real)) return this.#follow(place);
     if (type.isDirectory()) return this.#visitFolder(place);
     if (!type.isFile()) return this.#refuse(path, "is neither a file nor a folder");
@@ -196,7 +180,7 @@ class Walk {
   }
 
   #checkSparse({ path, real, repository }: Place): void {
-    for (const missing of repository?.missingEntries() ?? []) {
+    for (const missing of repository?.missing ?? []) {
       const inner = pathWithin(real, missing);
       if (inner === undefined) continue;
       const whole = path === "" ? inner : `${path}/${inner}`;
@@ -231,37 +215,5 @@ function reasonToLeaveOut(
   if (standing === "tracked") return undefined;
   if (isOutside) return "untracked";
   if (standing !== "untracked") return standing;
-  const name = basename(real);
-  return CLUTTER.some((pattern) => pattern.test(name)) ? "clutter" : undefined;
-}
-
-/** An archive of a repository has no index, but its `.gitmodules` still names the submodules. */
-function isSubmodule({ real, repository }: Place): boolean {
-  if (repository?.facts.index) return repository.entryOf(real)?.kind === "submodule";
-  for (let top = dirname(real); ; top = dirname(top)) {
-    const path = join(top, ".gitmodules");
-    const text = existsSync(path) ? readFileSync(path, "utf8") : "";
-    const named = [...text.matchAll(/^[ \t]*path[ \t]*=[ \t]*"?([^"\r\n]+)/gm)];
-    if (named.some(([, inner]) => join(top, inner!.trim()) === real)) return true;
-    if (top === dirname(top)) return false;
-  }
-}
-
-/** An ignored folder may belong to another user, as the data of a container does. */
-function stateOfFolder(real: string): "empty" | "filled" | "unreadable" {
-  try {
-    using folder = opendirSync(real);
-    return folder.readSync() === null ? "empty" : "filled";
-  } catch {
-    return "unreadable";
-  }
-}
-
-function unreadable(entry: Dirent, error: SystemError): string {
-  const isBroken = entry.isSymbolicLink() && error.code === "ENOENT";
-  return isBroken ? "is a link to nothing" : `cannot be read: ${errnoText(error)}`;
-}
-
-export function isSystemError(error: unknown): error is SystemError {
-  return error instanceof Error && "syscall" in error;
+  return isClutter(real) ? "clutter" : undefined;
 }
