@@ -86,6 +86,8 @@ export class Fixture implements AsyncDisposable {
     const env = [
       `PATH=${this.build.root}/bin:${process.env["PATH"]}`,
       `HOME=${this.dir}`,
+      // Without it, an agent that runs as root keeps its state in /var/lib.
+      `XDG_STATE_HOME=${this.dir}/.local/state`,
       "TZ=UTC",
     ];
     return [

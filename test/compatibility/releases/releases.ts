@@ -19,6 +19,7 @@ export const VERSIONS = [
   { commit: "e2c763be", version: "1.3.0" },
   { commit: "2b706dd4", version: "1.3.1" },
   { commit: "e27478e3", version: "1.4.0" },
+  { commit: "11da46db", version: "2.0.0" },
 ] as const;
 
 export type Release = (typeof VERSIONS)[number]["commit"];
