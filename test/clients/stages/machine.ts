@@ -39,6 +39,7 @@ export class Machine implements Place {
     this.agent.write({
       machine: this.name,
       cluster: agentLogin(cluster, this.name),
+      "state-dir": "state",
       templates: [
         {
           key: this.#program.key,

@@ -53,6 +53,7 @@ export class Machine {
     this.agent.write({
       machine: this.name,
       cluster: agentLogin(cluster, this.name),
+      "state-dir": "state",
       // Without a check, only `drain` takes the instance out of discovery.
       services: [{ name: SERVICE, address: `127.0.0.1:${this.port}` }],
       templates: this.#entries(cacert),
