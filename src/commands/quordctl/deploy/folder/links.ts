@@ -48,11 +48,10 @@ export function destinationOf(root: Root, link: string): Destination {
   return { kind: "found", real, stats, standing, repository: repositoryOf(root, real) };
 }
 
-function endOf({ repositories, home }: Root, link: string): string | undefined {
+function endOf(root: Root, link: string): string | undefined {
   let real = realpathSync.native(link);
   for (let hops = 0; hops < HOPS_MAX; hops++) {
-    const isNear = home?.facts.hasLinks === false && pathWithin(home.top, real) !== undefined;
-    if (!isNear || !isLinkAsFile(repositories.around(dirname(real)), real)) return real;
+    if (!isLinkAsFile(repositoryOf(root, real), real)) return real;
     real = realpathSync.native(resolve(dirname(real), readFileSync(real, "utf8")));
   }
   return undefined;

@@ -238,6 +238,9 @@ test("in a checkout without modes and links, as on Windows, both come from the i
   git(dir, "config", "core.fileMode", "false");
   execFileSync("chmod", ["-R", "777", dir]);
   assertLists(join(dir, "prod"), ["b/a", "b/run +x", "c/a", "c/run +x"]);
+  const around = freshDir();
+  renameSync(dir, join(around, "nested"));
+  assert.ok(linesOf(around).includes("nested/prod/b/run +x"));
 });
 
 test("a folder that is too deep, or that links multiply too much, is refused", () => {

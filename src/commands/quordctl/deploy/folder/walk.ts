@@ -94,7 +94,7 @@ class Walk {
     this.#entries += entries.length;
     if (this.#entries > ENTRIES_MAX)
       throw new FolderError(`${this.#shown} has more than ${ENTRIES_MAX} entries`);
-    if (entries.length === 0 && isSubmodule(real, place.repository))
+    if (entries.length === 0 && path !== "" && isSubmodule(real, place.repository))
       return this.#refuse(path, "is an empty submodule", "$ git submodule update --init");
 
     const has = (name: string): boolean => entries.some((entry) => entry.name === name);
