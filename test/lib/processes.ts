@@ -110,6 +110,10 @@ export function freshDir(parent: string = tmpdir()): string {
   return dir;
 }
 
+// An agent without `state-dir` would leave the state of each test's targets in the user's own.
+process.env["XDG_STATE_HOME"] = join(tmpdir(), `quord-test-${crypto.randomUUID()}`);
+freshDirs.add(process.env["XDG_STATE_HOME"]);
+
 /** Removes a directory made by freshDir early. */
 export function dropDir(dir: string): void {
   remove(dir);

@@ -167,7 +167,6 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports:
         "base timers system files observe command-line proto core recipes directory rollouts shared language targets programs",
-      folders: "disk .",
     },
     "tcp-gateway": {
       kind: "edge",

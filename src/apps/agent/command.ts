@@ -95,7 +95,7 @@ async function serve(file: string): Promise<void> {
   const started = Promise.withResolvers<Agent>();
   // Without a listener from the beginning, an early SIGHUP would end the process.
   process.on("SIGHUP", () =>
-    started.promise.then((agent) => agent.reload(() => readPlanAgain(file))),
+    started.promise.then((agent) => agent.reload(() => readPlanAgain(file, plan))),
   );
   const plan = await readPlan(file);
   const logger = openLog("info", plan.logLevel);

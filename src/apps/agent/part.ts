@@ -8,7 +8,11 @@ import type { Setting } from "./setting.ts";
  * Reads one section of the file, and starts nothing. Throws `FileError`. It reads the other files
  * that the section names, too, so that `--check` finds their mistakes.
  */
-export type Section = (setting: Setting, cluster: ClusterSettings) => Part[] | Promise<Part[]>;
+export type Section = (
+  setting: Setting,
+  cluster: ClusterSettings,
+  stateDir: string | undefined,
+) => Part[] | Promise<Part[]>;
 
 /** What a reload starts, stops or leaves alone as a whole: a server, an instance, a group of files. */
 export interface Part {

@@ -223,7 +223,7 @@ test("a reload opens no file that the metadata of an instance names", async (t) 
   const pipe = makePipe();
   t.after(() => closeSync(openSync(pipe, "r+")));
   writeFileSync(file, `${API}    metadata: {log-file: ${pipe}}\n`);
-  assert.equal((await readPlanAgain(file)).parts.length, 1);
+  assert.equal((await readPlanAgain(file, { stateDir: undefined })).parts.length, 1);
 });
 
 test("a null is an empty list or map, and is refused where a text is expected", async () => {

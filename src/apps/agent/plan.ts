@@ -23,7 +23,7 @@ const SECTIONS: Readonly<Record<string, () => Promise<{ readonly read: Section }
 /** What a file asks for. */
 export interface Plan {
   readonly cluster: ClusterSettings;
-  /** The directory in which the catalog of services is cached across restarts. */
+  /** The directory for what outlasts a restart: the catalog of services, and the state of targets. */
   readonly stateDir: string | undefined;
   readonly logLevel: LogLevel | undefined;
   /** The name in reports. */
@@ -39,14 +39,14 @@ export async function readPlan(file: string): Promise<Plan> {
 /** The keys whose value is the path of a file or a folder that the agent reads. */
 const FILE_KEY = /^(source|certs|cacert|cert|key)$|-file$/;
 /** The keys of maps in which the user chooses the names. */
-const FREE_MAP_KEY = /^(metadata|headers|vars|files|prefix)$/;
+const FREE_MAP_KEY = /^(metadata|headers|vars|files|prefix|mode)$/;
 
 /**
  * `readPlan` for a reload. The sections read their files synchronously, which would block a serving
  * agent on a hung disk. So each file is first read in the thread pool, and a read that hangs fails
- * the reload.
+ * the reload. The parts keep the state directory of the `running` agent.
  */
-export async function readPlanAgain(file: string): Promise<Plan> {
+export async function readPlanAgain(file: string, running: Pick<Plan, "stateDir">): Promise<Plan> {
   const root = Setting.parse(file, await readFileInTime(file));
   for (const path of root.pathsUnder(FILE_KEY, { except: FREE_MAP_KEY })) {
     await readFileInTime(path).catch((error: NodeJS.ErrnoException) => {
@@ -54,10 +54,10 @@ export async function readPlanAgain(file: string): Promise<Plan> {
       if (error.code === "ETIMEDOUT") throw error;
     });
   }
-  return planOf(root);
+  return planOf(root, running);
 }
 
-async function planOf(root: Setting): Promise<Plan> {
+async function planOf(root: Setting, running?: Pick<Plan, "stateDir">): Promise<Plan> {
   const sections = Object.keys(SECTIONS);
   for (const name of ["stages", "healthy", "drain"]) {
     const misplaced = root.entries().get(name);
@@ -71,16 +71,19 @@ async function planOf(root: Setting): Promise<Plan> {
     root.fail(`the file has none of the sections ${sections.join(", ")}`);
   }
   const cluster = readCluster(keys["cluster"]);
+  // systemd sets the variable for a unit with `StateDirectory=`.
+  const stateDir = keys["state-dir"]?.path() ?? process.env["STATE_DIRECTORY"]?.split(":")[0];
+  const used = running ?? { stateDir };
   const parts: Part[] = [];
   for (const [name, load] of Object.entries(SECTIONS)) {
     const setting = keys[name];
-    if (setting !== undefined) parts.push(...(await (await load()).read(setting, cluster)));
+    if (setting !== undefined)
+      parts.push(...(await (await load()).read(setting, cluster, used.stateDir)));
   }
   for (const { drains = [] } of parts) checkDrains(drains, parts);
   return {
     cluster,
-    // systemd sets the variable for a unit with `StateDirectory=`.
-    stateDir: keys["state-dir"]?.path() ?? process.env["STATE_DIRECTORY"]?.split(":")[0],
+    stateDir,
     logLevel: keys["log-level"]?.oneOf(LOG_LEVELS.slice(0, 4)),
     machine: keys["machine"]?.checked(machineProblem) ?? hostname(),
     parts,

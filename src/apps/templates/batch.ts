@@ -11,7 +11,7 @@ import { readableSecrets } from "./files.ts";
 import { groupsOf } from "./grouping.ts";
 import { isStagedReading, type Reading } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
-import { isBack, showKeys, unstagedRenderings, withOnlyStaged } from "./unstaging.ts";
+import { isBack, showKeys, unstagingOf, withOnlyStaged } from "./unstaging.ts";
 
 /** What has become of one group in an update. */
 export type Outcome =
@@ -29,6 +29,8 @@ export type Readings = ReadonlyMap<LoadedTemplate, Reading>;
 
 interface UpdateOptions {
   readonly isDryRun?: boolean;
+  /** No later update follows, so the exit status tells of a reload that has failed. */
+  readonly isOnce?: boolean;
   /** Called before a group's new files are checked and put in place. */
   readonly onReplace?: (changes: readonly Change[]) => void;
 }
@@ -41,7 +43,7 @@ export class Batch {
   readonly groups: readonly Group[];
   readonly #secrets: Shared["secrets"] = new Map();
 
-  /** Aborting `signal` kills a running `check` or `reload` command. */
+  /** Aborting `signal` kills a running `check`. */
   constructor(members: readonly LoadedTemplate[], signal?: AbortSignal) {
     const shared: Shared = { secrets: this.#secrets, signal };
     this.groups = groupsOf(members).map((group) => new Group(group, shared));
@@ -85,9 +87,9 @@ export class Batch {
     return files;
   }
 
-  /** Runs `reload` once for these files, if there are any. Rejects with `TargetError`. */
-  async reload(files: readonly Located[]): Promise<void> {
-    if (files.length > 0) await this.groupOf(files[0]!.loaded).reload(files);
+  /** Records that the program has these files. Rejects with `TargetError`. */
+  async noteReloaded(files: readonly Located[]): Promise<void> {
+    for (const group of this.groups) await group.noteReloaded(files);
   }
 
   /** Masks the secrets of the templates' `files` in the output of a command. */
@@ -107,11 +109,15 @@ async function update(group: Group, all: Readings, how: UpdateOptions): Promise<
   if (!lack && readings.some(({ kind }) => kind === "waiting")) return { kind: "waiting" };
   if (lack && !showKeys(readings)) throw lack;
   const results = await group.render(readings);
-  const error = lack ?? results.values().find((it) => it instanceof TargetError);
-  const made = [...results.values()].filter((it): it is Rendering => !(it instanceof TargetError));
+  const error = lack ?? results.find((it) => it instanceof TargetError);
+  const made = results.filter((it): it is Rendering => !(it instanceof TargetError));
   if (error) return unstage(group, { readings, made, error }, how);
-  const changes = (await group.keepsEdit(made)) ? [] : await write(group, made, how);
-  const onlyStaged = readings.some(isStagedReading) ? await withOnlyStaged(group) : [];
+  // If one file of a group is staged, all count as staged.
+  const isStaged = readings.some(isStagedReading);
+  const isKept = await group.keepsEdit(made);
+  const planned = isKept ? [] : await plan(group, made, { ...how, isStaged });
+  const changes = await write(group, { planned, made }, how);
+  const onlyStaged = isStaged ? await withOnlyStaged(group) : [];
   return { kind: "done", changes, onlyStaged };
 }
 
@@ -137,25 +143,37 @@ async function unstage(
   how: UpdateOptions,
 ): Promise<Outcome> {
   if (!showKeys(readings)) throw error;
-  const earlier = await unstagedRenderings(group);
-  const changes = earlier.length > 0 ? await write(group, earlier, how) : [];
+  const changes = await write(group, { planned: await unstagingOf(group) }, how);
   if (await isBack(group, readings, made)) return { kind: "done", changes, onlyStaged: [] };
   return { kind: "failed", error, changes };
 }
 
-async function write(
+async function plan(
   group: Group,
   renderings: readonly Rendering[],
+  { isStaged, isOnce }: UpdateOptions & { readonly isStaged: boolean },
+): Promise<Change[]> {
+  const planned: Change[] = [];
+  for (const { loaded, tree } of renderings) {
+    const replacement = await group.use(loaded, (target) => target.plan(tree, { isStaged }));
+    const isInDoubt = !isOnce && (await group.use(loaded, (it) => it.mayHaveLostReload()));
+    planned.push({ ...replacement, loaded, isDue: replacement.isDue || isInDoubt });
+  }
+  return planned;
+}
+
+/** Resolves with the changes that the program has to be told of. */
+async function write(
+  group: Group,
+  { planned, made }: { readonly planned: readonly Change[]; readonly made?: readonly Rendering[] },
   how: UpdateOptions,
 ): Promise<Change[]> {
-  const found = await group.changesFor(renderings);
-  const changes = found.filter(({ isBookkeeping }) => !isBookkeeping);
-  if (how.isDryRun) return changes;
+  const changes = planned.filter(({ isDue }) => isDue);
+  if (how.isDryRun || planned.length === 0) return changes;
   if (changes.length > 0) {
     how.onReplace?.(changes);
     await group.replace(changes);
   }
-  const bookkeeping = found.filter(({ isBookkeeping }) => isBookkeeping);
-  await group.accept(renderings, bookkeeping);
+  await group.accept(planned, made);
   return changes;
 }

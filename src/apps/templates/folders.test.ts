@@ -5,10 +5,10 @@ import { describe, test, type TestContext } from "node:test";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { until } from "../../../test/lib/until.ts";
 import { op } from "../../client/sdk/index.ts";
-import { sleep } from "../../common/timers/index.ts";
+import { executableRecordOf } from "../../common/base/index.ts";
 import { Machine, openStage } from "./machine-testkit.ts";
 
-const LIST = "grep -r '' . | grep -v quord- | sort | xargs";
+const LIST = "grep -r '' . | sort | xargs";
 /** Both commands record the files that they see. `check` refuses "bad". */
 const FOLDER = {
   key: undefined,
@@ -32,10 +32,7 @@ async function setUp(t: TestContext, first: Record<string, string>) {
       .commit();
   };
   await change(first);
-  const names = (): string[] =>
-    (fs.readdirSync(path(""), { recursive: true }) as string[])
-      .filter((name) => !/quord-(files|agent)$/.test(name))
-      .sort();
+  const names = (): string[] => (fs.readdirSync(path(""), { recursive: true }) as string[]).sort();
   const once = (more = {}): Promise<string> => web1.once({}, { ...FOLDER, ...more });
   return { fixture, web1, path, change, names, once };
 }
@@ -46,12 +43,12 @@ describe("a folder", { concurrency: 4 }, () => {
     web1.write("out/own", "0");
     await once();
     await change({ "d/e/b": null, c: "3" });
-    assert.match(await web1.once({ isDryRun: true }, FOLDER), /\+\+\+ \/dev\/null.*-2.*\+3/s);
+    assert.match(await web1.once({ isDryRun: true }, FOLDER), /\+3.*\+\+\+ \/dev\/null.*-2/s);
     await once();
     await once();
     const seen = "./a:1 ./d/e/b:2 ./own:0\n./a:1 ./c:3 ./own:0\n";
     assert.deepEqual([web1.read("checks"), web1.read("reloads")], [seen, seen]);
-    assert.deepEqual(names(), ["a", "c", "own"]);
+    assert.deepEqual(names(), ["a", "c", "empty", "own"]);
   });
 
   test("stays whole if its check fails", async (t) => {
@@ -89,37 +86,30 @@ describe("a folder", { concurrency: 4 }, () => {
 
   test("is not left by the name of a key", async (t) => {
     const { web1, change, names, once } = await setUp(t, { a: "1" });
-    for (const name of [
-      "../x",
-      "d/../../x",
-      "/x",
-      ".",
-      "d//x",
-      "x\0",
-      ".folder.quord-files",
-      "d/",
-    ]) {
+    for (const name of ["../x", "d/../../x", "/x", ".", "d//x", "x\0", ".quord-new-1", "d/"]) {
       await change({ [name]: "1" });
       await assert.rejects(once(), /cannot be a file/, name);
       await change({ [name]: null });
     }
-    assert.deepEqual([names(), fs.readdirSync(web1.dir)], [[], ["out"]]);
+    assert.deepEqual([names(), fs.existsSync(join(web1.dir, "x"))], [[], false]);
   });
 
-  test("is not left by a link, to write or to remove", async (t) => {
-    const { web1, path, change, once } = await setUp(t, { a: "1", "d/x": "2" });
-    await once();
-    fs.mkdirSync(join(web1.dir, "elsewhere"));
-    web1.write("elsewhere/x", "kept");
-    fs.rmSync(path("d"), { recursive: true });
-    fs.symlinkSync("../elsewhere", path("d"));
-    fs.symlinkSync("../elsewhere/x", path("link"));
-    await assert.rejects(once(), /out\/d" is in the way of "d\/x"/);
-    await change({ "d/x": null, link: "3" });
-    await assert.rejects(once(), /out\/link" is in the way/);
-    await change({ link: null, a: "4" });
-    await once({ check: ["grep", "kept", "{folder}/link"] });
-    assert.deepEqual([web1.read("elsewhere/x"), web1.read("out/a")], ["kept", "4"]);
+  test("makes a file executable by the record of the prefix that gives the file", async (t) => {
+    const record = (name: string) => ({ [executableRecordOf(name)]: "" });
+    const base = { "base/a": "1", "base/b": "1", ...record("base/a"), ...record("base/b") };
+    const { path, change, names, once } = await setUp(t, { ...base, "prod/b": "2" });
+    const entry = { prefix: ["shop/base/", "shop/prod/"], mode: new Map([["a", 0o640]]) };
+    const modes = () => ["a", "b"].map((name) => fs.statSync(path(name)).mode & 0o777);
+    await once(entry);
+    assert.deepEqual(modes(), [0o750, 0o600]);
+    await change({
+      [executableRecordOf("base/a")]: null,
+      ...record("prod/b"),
+      ...record("prod/c"),
+    });
+    await once(entry);
+    assert.deepEqual(modes(), [0o640, 0o700]);
+    assert.deepEqual(names(), ["a", "b"]);
   });
 
   test("takes over files that match their keys, without a reload", async (t) => {
@@ -133,27 +123,13 @@ describe("a folder", { concurrency: 4 }, () => {
     assert.deepEqual(names(), ["a"]);
   });
 
-  test("removes nothing by a record that it cannot trust", async (t) => {
-    const { web1, once } = await setUp(t, { a: "1" });
-    web1.write("victim", "kept");
-    const record = { version: 1, files: ["../victim"], folders: [], replaced: [] };
-    for (const text of ["{", JSON.stringify(record), JSON.stringify({ version: 2, files: [] })]) {
-      web1.write("out/.folder.quord-files", text);
-      await assert.rejects(once(), /is damaged, or from a newer agent/);
-    }
-    assert.equal(web1.read("victim"), "kept");
-  });
-
-  test("is put back if a replacement stops halfway", async (t) => {
+  test("stays whole if a file of somebody else is in the way", async (t) => {
     const { web1, path, change, names, once } = await setUp(t, { a: "1", b: "2", "z/y": "3" });
     await once();
     web1.write("out/z/own", "0");
     await change({ a: "4", b: null, "d/c": "5", "z/y": null, z: "6" });
-    await assert.rejects(once({ check: undefined }), /directory/);
-    assert.deepEqual(
-      names().filter((name) => !name.endsWith("reload")),
-      ["a", "b", "z", "z/own", "z/y"],
-    );
+    await assert.rejects(once({ check: undefined }), /z\/own" is in the way/);
+    assert.deepEqual(names(), ["a", "b", "z", "z/own", "z/y"]);
     assert.equal(web1.read("out/a"), "1");
     fs.rmSync(path("z/own"));
     await once();
@@ -257,7 +233,7 @@ describe("a folder", { concurrency: 4 }, () => {
     fs.symlinkSync(path("c"), path("early"));
     fs.symlinkSync("loop", path("loop"));
     await change({ a: "2", "..d/b": "3", c: "4" });
-    const script = 'cd "$0"; cat absolute around dots early > ../../seen';
+    const script = '(cd "$0"; cat absolute around dots early) > seen';
     await once({ check: ["sh", "-c", script, "{folder}"] });
     assert.equal(web1.read("seen"), "2234");
   });
@@ -291,13 +267,12 @@ describe("a folder", { concurrency: 4 }, () => {
   });
 
   test("writes a lost record again, and so still removes a file with its key", async (t) => {
-    const { web1, path, change, names } = await setUp(t, { a: "1", b: "2" });
+    const { web1, change, names } = await setUp(t, { a: "1", b: "2" });
     const running = web1.start(FOLDER);
     await web1.says("key");
-    // By then the agent looks only at the times of the files.
-    await sleep(6000);
-    fs.rmSync(path(".folder.quord-files"));
-    await until(() => fs.existsSync(path(".folder.quord-files")));
+    const manifests = () => fs.globSync(join(web1.dir, "state/targets/*/manifest"));
+    fs.rmSync(manifests()[0]!);
+    await until(() => manifests().length === 1);
     await change({ b: null });
     await until(() => running.reloads === 2);
     assert.deepEqual(names(), ["a"]);

@@ -4,7 +4,7 @@
  *
  * Read `options.ts` first, then `runner.ts`, which follows `inputs.ts` for the entries with one
  * reload (`batch.ts`). `stages.ts` lays staged values over those inputs. Each `group.ts` makes the
- * `contents.ts` of its entries, and replaces their files and folders in `disk/`. The module `programs`
+ * `contents.ts` of its entries, which the module `targets` puts on the disk. The module `programs`
  * then drains, reloads and checks. `entry.ts` is the runner's record of one entry, and `reports.ts`
  * names the states of an entry, and what its report says in each.
  */

@@ -146,9 +146,9 @@ export class Inputs {
    * `hasFile` says whether the target exists.
    */
   read({ mayHold = false, hasFile = true } = {}): Reading {
-    const { target, env: names, vars, sourceKey } = this.#options;
+    const { env: names, vars, sourceKey } = this.#options;
     const [selections, copy, files] = [selectionsOf(this.#options), this.#keys, this.#files];
-    if (mayHold && this.#catalog) this.#last ??= new LastLists(target, this.#onChange);
+    if (mayHold && this.#catalog) this.#last ??= new LastLists(this.#options, this.#onChange);
     const { distrust } = this.#from;
     if (distrust !== undefined) return { kind: "lacking", cause: distrust };
     const needed = [...selections, ...(this.#stages?.needs(copy) ?? [])];

@@ -1,13 +1,13 @@
 /**
  * The last list of each service that had enough instances. It outlives the agent in the file
- * `.NAME.quord-services` beside the target:
+ * `services` of the target's state folder:
  *
  *   {"version": 1, "services": {"api": [{"address": "…", "tags": […], "metadata": {…}}]}}
  */
-import { basename, dirname, join } from "node:path";
 import { hostPortOf } from "../../client/directory/index.ts";
-import { readFileInTime, replacePrivateFile } from "../../common/files/index.ts";
 import type { Listed } from "../language/index.ts";
+import { StateFolder } from "../targets/index.ts";
+import type { TemplateOptions } from "./options.ts";
 
 const VERSION = 1;
 
@@ -21,14 +21,15 @@ export class LastLists {
    * target that somebody else has written. Only complete lists are saved.
    */
   isComplete = false;
-  readonly #path: string;
+  readonly #state: StateFolder;
   #saved: Lists | undefined;
   #isSaving = false;
 
-  constructor(target: string, onLoad: () => void) {
-    this.#path = join(dirname(target), `.${basename(target)}.quord-services`);
-    void readFileInTime(this.#path)
-      .then((bytes) => listsIn(bytes.toString()))
+  constructor({ target, stateDir }: TemplateOptions, onLoad: () => void) {
+    this.#state = new StateFolder({ path: target, isFolder: false, stateDir });
+    void this.#state
+      .readServices()
+      .then(listsIn)
       .catch(() => undefined)
       .then((lists) => {
         this.isComplete = lists !== undefined;
@@ -53,7 +54,7 @@ export class LastLists {
   async #save(): Promise<void> {
     for (let lists; (lists = this.lists!) !== this.#saved; this.#saved = lists) {
       const services = Object.fromEntries(lists);
-      await replacePrivateFile(this.#path, JSON.stringify({ version: VERSION, services }));
+      await this.#state.writeServices(JSON.stringify({ version: VERSION, services }));
     }
   }
 }

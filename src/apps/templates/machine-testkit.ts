@@ -100,7 +100,11 @@ export class Machine {
 
   #load({ healthy, target = "out", ...options }: Options): LoadedTemplate {
     const usual = { key: KEY, stages: true, check: CHECK, reload: RELOAD, delayMs: 5 };
-    const place = { target: join(this.dir, target), cwd: this.dir };
+    const place = {
+      target: join(this.dir, target),
+      cwd: this.dir,
+      stateDir: join(this.dir, "state"),
+    };
     return { ...loadTemplate({ ...usual, ...place, ...options }), healthy };
   }
 }

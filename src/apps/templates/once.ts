@@ -10,8 +10,8 @@ import {
 import type { Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { runReload } from "../programs/index.ts";
+import { type FileState, pathOf } from "../targets/index.ts";
 import { Batch, type Readings } from "./batch.ts";
-import type { FileChange, FileState } from "./disk/target.ts";
 import { type Change, TargetError } from "./group.ts";
 import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
@@ -53,7 +53,7 @@ export async function renderOnce(
   const inputs = inputsOf(all, from, { signal: reading.signal, logger }, () => {});
   const batch = new Batch(members, signal);
   const readings = await whenReady(members, inputs, options).finally(() => reading.abort());
-  const outcomes = [...(await batch.update(readings, { isDryRun })).values()];
+  const outcomes = [...(await batch.update(readings, { isDryRun, isOnce: true })).values()];
   const errors: TargetError[] = [];
   for (const outcome of outcomes) {
     if (outcome.kind === "failed") errors.push(outcome.error);
@@ -78,7 +78,7 @@ async function reload(batch: Batch, signal: AbortSignal | undefined): Promise<vo
   const settings = files.map(({ loaded }) => loaded.options);
   const failure = await runReload(settings, { signal, masked: (output) => batch.masked(output) });
   if (failure !== undefined) throw new TargetError(first, failure.message);
-  await batch.groupOf(first).noteReloaded(files);
+  await batch.noteReloaded(files);
 }
 
 /** Waits for all inputs. Those that are not ready in time count as lacking. */
@@ -108,31 +108,40 @@ function isSettled({ kind, keys, demand }: Reading): boolean {
   return kind === "ready" || (keys !== undefined && demand?.addsKeys === true);
 }
 
-function diffsOf({ loaded, path, files }: Change): string[] {
+function diffsOf({ loaded, place, changes }: Change): string[] {
   if (loaded.options.files)
-    return [`${path} differs; a diff would show the secrets of its files\n`];
-  return files.map(diffOf);
+    return [`${loaded.options.target} differs; a diff would show the secrets of its files\n`];
+  const sorted = [...changes].sort(([a], [b]) => (a < b ? -1 : 1));
+  return sorted.map(([name, { before, after }]) => diffOf(pathOf(place, name), before, after));
 }
 
-function diffOf({ path, before, after }: FileChange): string {
-  const [from, to] = [before, after].map((state) => (state ? bytesToAnyText(state.bytes) : ""));
-  const [old, next] = [before, after].map((state) => state && accessOf(state));
+function diffOf(path: string, before: FileState, after: FileState): string {
+  if (!hasText(before) && !hasText(after))
+    return `${path}: ${after.kind === "folder" ? "a new folder" : "the folder goes"}\n`;
   const options = { context: 3, maxEditLength: EDITS_MAX, headerOptions: FILE_HEADERS_ONLY };
   return (
     createTwoFilesPatch(
-      before ? path : "/dev/null",
-      after ? path : "/dev/null",
-      from!,
-      to!,
-      old,
-      next,
+      hasText(before) ? path : "/dev/null",
+      hasText(after) ? path : "/dev/null",
+      textOf(before),
+      textOf(after),
+      headerOf(before),
+      headerOf(after),
       options,
     ) ?? `${path}: more than ${EDITS_MAX} lines differ\n`
   );
 }
 
+const hasText = ({ kind }: FileState): boolean => kind === "file" || kind === "link";
+
+const textOf = (state: FileState): string =>
+  state.kind === "file" ? bytesToAnyText(state.bytes) : "";
+
 /** Mode and owner, for the diff's header in place of the time, so that their changes show too. */
-function accessOf({ mode, uid, gid }: FileState): string {
+function headerOf(state: FileState): string | undefined {
+  if (state.kind === "link") return `a link to ${state.text}`;
+  if (state.kind !== "file") return undefined;
+  const { mode, uid, gid } = state.permissions;
   const owner = uid === undefined && gid === undefined ? "" : `, owner ${uid ?? ""}:${gid ?? ""}`;
   return `mode ${mode.toString(8).padStart(4, "0")}${owner}`;
 }

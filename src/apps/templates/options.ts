@@ -2,13 +2,11 @@ import { folderPrefix } from "../../client/core/index.ts";
 import type { Selection } from "../../client/recipes/index.ts";
 import { selectionProblem } from "../../client/rollouts/index.ts";
 import { errnoText } from "../../common/base/index.ts";
-import { isSameFile, ownerOf, readFileNow } from "../../common/files/index.ts";
+import { isSameFile, matcherOf, ownerOf, readFileNow } from "../../common/files/index.ts";
 import { ALL_SERVICES, type Mounted, Template, type Texts } from "../language/index.ts";
 import type { HealthCheck } from "../programs/index.ts";
-import { COPY_KEY, copyFolder, fromFile, fromSourceKey, type Maker } from "./contents.ts";
-import { FileTarget } from "./disk/file.ts";
-import { FolderTarget } from "./disk/folder.ts";
-import type { Target } from "./disk/target.ts";
+import type { Access, TargetSpec } from "../targets/index.ts";
+import { copyFolder, copyKey, fromFile, fromSourceKey, type Maker } from "./contents.ts";
 
 /** One template, as docs/reference/templates.md describes it. */
 export interface TemplateOptions {
@@ -42,9 +40,10 @@ export interface TemplateOptions {
   readonly minInstances?: number | undefined;
   /**
    * Permission bits. Default: 0o600 with `files`, and otherwise those of the old file. A new file
-   * gets 0o600, or 0o640 if `owner` names a group and no user but root.
+   * gets 0o600, or 0o640 if `owner` names a group and no user but root. A map has the bits for the
+   * files that match each pattern, and a later pattern wins.
    */
-  readonly mode?: number | undefined;
+  readonly mode?: number | ReadonlyMap<string, number> | undefined;
   /** `USER`, `USER:GROUP` or `:GROUP`, by name or number. Default: those of the old file. */
   readonly owner?: string | undefined;
   /**
@@ -72,13 +71,15 @@ export interface TemplateOptions {
   readonly reserved?: readonly string[] | undefined;
   /** The working directory of `check` and `reload`. Default: that of this process. */
   readonly cwd?: string | undefined;
+  /** The directory for the agent's own files. Default: the usual one of this user. */
+  readonly stateDir?: string | undefined;
 }
 
 /** Validated options, together with the parsed template. */
 export interface LoadedTemplate {
   readonly options: TemplateOptions;
   readonly template: Maker;
-  readonly target: Target;
+  readonly target: TargetSpec;
   /** Must pass before the file counts as in force. `--once` does not run it. */
   readonly healthy?: HealthCheck | undefined;
 }
@@ -90,7 +91,7 @@ export interface LoadedTemplate {
 export function loadTemplate(given: TemplateOptions): LoadedTemplate {
   if (given.stages && given.report === false)
     throw new Error("stages needs the reports: remove report: false");
-  const { source, target, check, files, mode = files && 0o600, owner = "" } = given;
+  const { source, target, check, stateDir } = given;
   if (source && isSameFile(source, target))
     throw new Error("the target would replace the template");
   if (given.key === "") throw new Error("key is empty");
@@ -108,9 +109,23 @@ export function loadTemplate(given: TemplateOptions): LoadedTemplate {
   const { template, services } = makerOf(given);
   const options = { ...given, report, services };
   checkDrain(options);
-  const Kind = isFolder(given) ? FolderTarget : FileTarget;
-  const access = { ...ownerOf(owner), mode };
-  return { options, template, target: new Kind(target, access, { hasCheck: check !== undefined }) };
+  const spec: TargetSpec = {
+    path: target,
+    isFolder: isFolder(given),
+    access: accessOf(given),
+    noticesEdits: report === true,
+    stateDir,
+  };
+  return { options, template, target: spec };
+}
+
+function accessOf({ mode = new Map(), owner = "", files }: TemplateOptions): Access {
+  const forAll = typeof mode === "number" ? mode : files && 0o600;
+  const modes: Access["modes"][number][] = [];
+  if (forAll !== undefined) modes.push({ matches: () => true, mode: forAll });
+  for (const [pattern, bits] of typeof mode === "number" ? [] : mode)
+    modes.push({ matches: matcherOf([pattern]), mode: bits });
+  return { ...ownerOf(owner), modes };
 }
 
 /** Whether the entry copies the keys of its prefix into a folder. */
@@ -126,18 +141,18 @@ export const markOf = (options: TemplateOptions): string =>
 function makerOf(
   options: TemplateOptions,
 ): { template: Maker } & Pick<TemplateOptions, "services"> {
-  const { source, sourceKey, services } = options;
+  const { source, sourceKey, services, target } = options;
   if (sourceKey !== undefined)
     return {
       template: fromSourceKey(sourceKey, { ...options, services: services ?? [] }),
       services,
     };
-  if (isFolder(options)) return { template: copyFolder(options.target, options.reserved) };
-  if (source === undefined) return { template: COPY_KEY };
+  if (isFolder(options)) return { template: copyFolder(target, options.reserved) };
+  if (source === undefined) return { template: copyKey(target) };
   const template = new Template(source, read(source), options);
   const isOpen = services?.includes(ALL_SERVICES) ?? true;
   const followed = isOpen ? [...new Set([...(services ?? []), ...template.services])] : services;
-  return { template: fromFile(template), services: followed };
+  return { template: fromFile(target, template), services: followed };
 }
 
 function checkReport(options: TemplateOptions): void {

@@ -248,10 +248,9 @@ class Runner {
       for (const loaded of group.members) this.#entryOf(loaded).fail(error);
       this.#writing.failed();
     });
-    const parts = pending.map(({ loaded }) => this.#entryOf(loaded).parts);
-    const files = parts.map(({ file }) => file);
+    const files = pending.map(({ loaded }) => this.#entryOf(loaded).parts.file);
     const begunAt = performance.now();
-    const attempt = await this.program.reload(files, () => parts[0]!.group.noteReloaded(pending));
+    const attempt = await this.program.reload(files, () => this.#batch.noteReloaded(pending));
     const now = performance.now();
     if (attempt === "awaitingTurn") {
       // Writes go on meanwhile, so a machine that waits skips a file that is rolled back.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, globSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
@@ -320,8 +320,8 @@ describe("a reload that has timed out", { concurrency: 4 }, () => {
     assert.deepEqual(await web1.says("key"), ["behind", "key"]);
     await until(() => running.reloads === 1);
     assert.deepEqual(
-      [web1.read("reloads"), existsSync(join(web1.dir, ".out.quord-reload"))],
-      ["1", false],
+      [web1.read("reloads"), globSync(join(web1.dir, "state/targets/*/reload"))],
+      ["1", []],
     );
   });
 

@@ -5,7 +5,6 @@ import { describe, test, type TestContext } from "node:test";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { until } from "../../../test/lib/until.ts";
 import { recordKeyOf } from "../../client/rollouts/index.ts";
-import { Template } from "../language/index.ts";
 import { KEY, Machine, openStage } from "./machine-testkit.ts";
 
 /** Each entry makes `file` of the key `shop/app`, which does not exist before the stage. */
@@ -118,20 +117,6 @@ describe("the undoing of a first deployment", { concurrency: 4 }, () => {
     web1.start({ ...entry, reload: ["sh", "-c", "echo refused $(cat password); false"] });
     await until(() => web1.log.join().includes("refused"));
     assert.doesNotMatch(web1.log.join(), /hunter2/);
-  });
-
-  test("renders a template once for each attempt", async (t) => {
-    const { fixture, web1, common } = await setUp(t, "out", "own");
-    await fixture.client.put(KEY, "once: {{ keys.new }}");
-    const entry = { ...KINDS.template.entry, ...common, prefix: "shop/" };
-    const stage = await openStage(fixture, { "shop/new": "staged" });
-    await stage.giveBack("web1");
-    const { mock } = t.mock.method(Template.prototype, "render");
-    await web1.once({}, entry);
-    assert.equal(
-      mock.calls.filter((it) => (it.this as Template).text.startsWith("once")).length,
-      1,
-    );
   });
 
   test("also happens in a single rendering", async (t) => {

@@ -7,8 +7,8 @@
  *
  * The disk knows that earlier state, so the rule also holds for an agent that has missed the end.
  */
-import { firstDifference } from "./contents.ts";
-import { blame, type Group, type Rendering } from "./group.ts";
+import { firstDifference } from "../targets/index.ts";
+import type { Change, Group, Rendering } from "./group.ts";
 import { isStagedReading, type Reading } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
 
@@ -17,15 +17,14 @@ export function showKeys(readings: readonly Reading[]): boolean {
   return readings.every((it) => !isStagedReading(it) && (it.keys || it.kind === "short"));
 }
 
-/** The earlier contents of the members that have staged files on the disk. */
-export async function unstagedRenderings({ members }: Group): Promise<Rendering[]> {
-  const renderings: Rendering[] = [];
-  for (const loaded of members) {
-    const contents = await blame(loaded, loaded.target.readUnstaged());
-    if (contents === undefined) continue;
-    renderings.push({ loaded, contents, isStaged: false, isRestored: true, origin: undefined });
+/** The way back for each member that has staged files on the disk. */
+export async function unstagingOf(group: Group): Promise<Change[]> {
+  const changes: Change[] = [];
+  for (const loaded of group.members) {
+    const replacement = await group.use(loaded, (target) => target.planUnstaging());
+    if (replacement !== undefined) changes.push({ ...replacement, loaded });
   }
-  return renderings;
+  return changes;
 }
 
 /**
@@ -33,15 +32,15 @@ export async function unstagedRenderings({ members }: Group): Promise<Rendering[
  * must have the files of its keys, or lack keys that the stage would have added.
  */
 export async function isBack(
-  { members }: Group,
+  group: Group,
   readings: readonly Reading[],
   renderings: readonly Rendering[],
 ): Promise<boolean> {
   if (!readings.some(({ demand }) => demand?.addsKeys)) return false;
   for (const [i, reading] of readings.entries()) {
-    const loaded = members[i]!;
-    const made = renderings.find((it) => it.loaded === loaded)?.contents;
-    const found = made && (await blame(loaded, loaded.target.read()));
+    const loaded = group.members[i]!;
+    const made = renderings.find((it) => it.loaded === loaded)?.tree;
+    const found = made && (await group.use(loaded, (target) => target.read()));
     const isDone = made
       ? found && firstDifference(made, found) === undefined
       : reading.demand?.addsKeys;
@@ -51,9 +50,9 @@ export async function isBack(
 }
 
 /** The members that would have no file at all after the way back. */
-export async function withOnlyStaged({ members }: Group): Promise<LoadedTemplate[]> {
+export async function withOnlyStaged(group: Group): Promise<LoadedTemplate[]> {
   const found: LoadedTemplate[] = [];
-  for (const loaded of members)
-    if (await blame(loaded, loaded.target.hasOnlyStaged())) found.push(loaded);
+  for (const loaded of group.members)
+    if (await group.use(loaded, (target) => target.hasOnlyStaged())) found.push(loaded);
   return found;
 }

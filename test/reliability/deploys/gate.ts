@@ -61,12 +61,13 @@ export class Gate {
 /** The gate of the agent that writes into each folder. */
 export const gatesOfFolders = new Map<string, Gate>();
 
-/** The calls of `templates/disk/` that begin a step, by the names of their files. */
+/** The calls of `apps/targets` that begin a step, by the names of their files. */
 const FILE_STEPS = {
   open: [".quord-new", "agent: before the new file"],
-  writeFile: [".quord-reload", "agent: after the check"],
+  writeFile: ["/reload", "agent: after the check"],
   rename: [".quord-new", "agent: before the rename"],
-  rm: [".quord-reload", "agent: after the reload"],
+  rm: ["/reload", "agent: after the reload"],
+  unlink: ["/", "agent: before a removal"],
 } as const;
 
 /** From now on, each change in a folder of `gatesOfFolders` passes its gate. */

@@ -30,7 +30,7 @@ export class LocalAgent implements Agent {
     const reporter = new Reporter(client, { machine, ttlSeconds: TTL_SECONDS, onError: () => {} });
     // The virtual clock does not wait for the commands, so they get no real limit.
     const [first, ...others] = entries.map((it) =>
-      loadTemplate({ ...it, cwd: dir, timeoutMs: 3_600_000 }),
+      loadTemplate({ ...it, cwd: dir, stateDir: `${dir}/state`, timeoutMs: 3_600_000 }),
     );
     const healthy = takesStages ? this.#healthCheck(gate) : undefined;
     const from = { client, machine, reporter: () => reporter, catalog: () => undefined! };

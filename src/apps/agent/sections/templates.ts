@@ -27,14 +27,14 @@ interface Entry extends LoadedTemplate {
  * Reads the section `templates`, a list of files to render. Templates that have the same `reload`
  * command or the same `group` form one part. Any other template is a part of its own.
  */
-export const read: Section = (list) => {
+export const read: Section = (list, _cluster, stateDir) => {
   const targets = new Set<string>();
   const reloads = new Map<string, TemplateOptions["reload"]>();
   const entries = list.list().map((setting) => ({ setting, given: readOptions(setting) }));
   const used = [list.file, ...entries.flatMap(({ given }) => localPathsOf(given))];
   const all = entries.map(({ setting, given }) => {
     const reserved = used.filter((path) => path.startsWith(given.target + sep));
-    const loaded = readEntry(setting, { ...given, reserved });
+    const loaded = readEntry(setting, { ...given, reserved, stateDir });
     const { options } = loaded;
     if (targets.has(options.target)) setting.fail(`${nameOf([options.target])} is a duplicate`);
     targets.add(options.target);
@@ -58,6 +58,8 @@ function partOf(batch: readonly Entry[]): Part {
     files,
     settings: batch.map(({ options, template, healthySettings }) => ({
       options,
+      // The order of the patterns counts, but not when maps are compared.
+      patterns: typeof options.mode === "object" && [...options.mode.keys()],
       text: template.text,
       healthySettings,
     })),
@@ -129,7 +131,7 @@ function readOptions(setting: Setting): TemplateOptions {
     vars: keys.vars?.textsByName(),
     minKeys: keys["min-keys"]?.integer(),
     minInstances: keys["min-instances"]?.integer(),
-    mode: keys.mode && Number.parseInt(keys.mode.checked(modeProblem), 8),
+    mode: keys.mode && readMode(keys.mode),
     owner: keys.owner?.text(),
     check: keys.check?.command(),
     reload: keys.reload?.command(),
@@ -146,6 +148,12 @@ function readOptions(setting: Setting): TemplateOptions {
 
 function readPrefix(setting: Setting): TemplateOptions["prefix"] {
   return setting.isMap ? setting.textsByName() : setting.oneOrMore().map((one) => one.text());
+}
+
+function readMode(setting: Setting): TemplateOptions["mode"] {
+  const bitsOf = (one: Setting): number => Number.parseInt(one.checked(modeProblem), 8);
+  if (!setting.isMap) return bitsOf(setting);
+  return new Map(Array.from(setting.entries(), ([pattern, one]) => [pattern, bitsOf(one)]));
 }
 
 const serviceProblem = (name: string): string | undefined =>

@@ -1,7 +1,8 @@
 /** A template with its own folder, prefix and service, on a real member. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, join, relative } from "node:path";
 import type { TestContext } from "node:test";
+import { StateFolder } from "../../../../src/apps/targets/index.ts";
 import {
   type LoadedTemplate,
   loadTemplate,
@@ -64,6 +65,13 @@ export class Fixture {
     return existsSync(path) ? readFileSync(path, "utf8") : undefined;
   }
 
+  /** The path of one of the agent's own files for `out`, from `dir` on. */
+  async own(name: "reload" | "services"): Promise<string> {
+    const state = new StateFolder(this.load().target);
+    await state.make();
+    return relative(this.dir, await state.pathOf(name));
+  }
+
   /** Waits until a file has a text. */
   shows(name: string, text: string): Promise<void> {
     return until(() => this.read(name) === text);
@@ -80,7 +88,8 @@ export class Fixture {
   load(options: Partial<TemplateOptions> = {}): LoadedTemplate {
     const { dir: cwd, target, prefix } = this;
     const source = join(cwd, "source");
-    return loadTemplate({ source, target, prefix, cwd, delayMs: 5, ...options });
+    const stateDir = join(cwd, "state");
+    return loadTemplate({ source, target, prefix, cwd, stateDir, delayMs: 5, ...options });
   }
 
   start(options: Partial<TemplateOptions> = {}): RunningTemplate {

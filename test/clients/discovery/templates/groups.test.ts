@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
+import { StateFolder } from "../../../../src/apps/targets/index.ts";
 import { op } from "../../../../src/client/sdk/index.ts";
 import { AgentProcess } from "../../../lib/agent.ts";
 import { until } from "../../../lib/until.ts";
@@ -124,7 +125,8 @@ describe("files of a named group", { concurrency: true }, () => {
     await agent.run("--once");
     assert.equal(files(), "21");
 
-    writeFileSync(path(".cert.pem.quord-reload"), "");
+    const spec = { path: path("cert.pem"), isFolder: false, stateDir: undefined };
+    await new StateFolder(spec).mark("reload");
     agent.write(file("unix:nobody"));
     await agent.start();
     await agent.logs(/"reloaded"/);
@@ -230,16 +232,13 @@ describe("files that share only their reload", () => {
   });
 });
 
-test("a check sees the endings of the target", async (t) => {
+test("a check sees the name of the target", async (t) => {
   const fixture = new Fixture(t, member);
   await fixture.keys.put("a", "1");
   for (const name of ["main.tf.json", ".env", "plain"]) {
     await fixture.once({ target: join(fixture.dir, name), check: check('basename "$0" >> seen') });
   }
-  assert.equal(
-    fixture.read("seen")!.replaceAll(/new-\w+/g, "new"),
-    ".main.tf.json.quord-new.tf.json\n..env.quord-new.env\n.plain.quord-new\n",
-  );
+  assert.equal(fixture.read("seen"), "main.tf.json\n.env\nplain\n");
 });
 
 test("a program that a reload starts can print after the agent has ended", async (t) => {

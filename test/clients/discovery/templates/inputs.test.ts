@@ -64,7 +64,8 @@ describe("what a template reads", { concurrency: true }, () => {
     await fixture.withdraw("a:1");
     await fixture.shows("out", "[b c][x]");
     assert.match(first.problem!, /^healthy instances of .*-other: 0, min-instances: 1$/);
-    await until(() => fixture.read(".out.quord-services")?.includes("x:1") === true);
+    const lists = await fixture.own("services");
+    await until(() => fixture.read(lists)?.includes("x:1") === true);
     await first.close();
 
     const second = fixture.start(options);
@@ -79,7 +80,10 @@ describe("what a template reads", { concurrency: true }, () => {
   test("a service without a last list is empty, or holds back only its own file", async (t) => {
     const fixture = new Fixture(t, member);
     fixture.write("source", HOSTS);
-    fixture.write(".out.quord-services", '{"version":1,"services":{"never":[{"address":"; x"}]}}');
+    fixture.write(
+      await fixture.own("services"),
+      '{"version":1,"services":{"never":[{"address":"; x"}]}}',
+    );
     await fixture.register("a:1");
     const options = { prefix: undefined, services: [fixture.service, "never"], reload: RELOAD };
     const strict = { ...options, minInstances: 1, target: join(fixture.dir, "strict") };
@@ -104,7 +108,8 @@ describe("what a template reads", { concurrency: true }, () => {
 
     rmSync(fixture.target);
     await fixture.shows("out", "[a][]");
-    await until(() => fixture.read(".out.quord-services") !== undefined);
+    const lists = await fixture.own("services");
+    await until(() => fixture.read(lists) !== undefined);
     await second.close();
     fixture.start(options);
     await fixture.register("b:1");

@@ -110,7 +110,7 @@ describe("copies and reports", { concurrency: true }, () => {
   test("a reload whose marker cannot be read has not succeeded, and runs later", async (t) => {
     const fixture = new Fixture(t, member);
     const { lists, arrives } = callersOf(t, fixture.prefix);
-    const marker = join(fixture.dir, ".out.quord-reload");
+    const marker = join(fixture.dir, await fixture.own("reload"));
     fixture.write("broken", "");
     await fixture.keys.put("a", "1");
     fixture.start({ reload: RELOAD, report: true });

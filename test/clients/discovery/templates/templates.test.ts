@@ -176,14 +176,13 @@ describe("a running template", { concurrency: true }, () => {
 });
 
 describe("one rendering", () => {
-  test("checks the new file with its mode beside the old one, and removes leftovers", async (t) => {
+  test("checks the new file with its mode while the old one stays, and leaves nothing", async (t) => {
     const fixture = new Fixture(t, member);
     await fixture.keys.put("a", "new");
     fixture.write("out", "old\n");
-    fixture.write(".out.quord-new-0123", "of a killed agent");
-    const check = ["sh", "-c", "(cat out {file}; dirname {file}; ls -l {file}) > seen"];
+    const check = ["sh", "-c", "(cat out {file}; ls -l {file}) > seen"];
     assert.equal(await fixture.once({ check, mode: 0o640 }), "");
-    assert.ok(fixture.read("seen")!.startsWith(`old\nnew\n${fixture.dir}\n-rw-r-----`));
+    assert.ok(fixture.read("seen")!.startsWith("old\nnew\n-rw-r-----"));
     assert.deepEqual([fixture.read("out"), hiddenFiles(fixture)], ["new\n", []]);
     const { ino } = statSync(fixture.target);
     await fixture.once({ check });

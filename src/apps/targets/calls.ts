@@ -1,0 +1,42 @@
+/** Calls on the disk that the files of this module share. */
+import * as fs from "node:fs/promises";
+import { dirname } from "node:path";
+import { makeDirectoriesInPool } from "../../common/files/index.ts";
+
+/** Calls that end together wake the event loop once. More of them would make its turn long. */
+const CALLS_AT_ONCE = 48;
+
+/** Calls `work` for each item, several at once. When it rejects, no call is still under way. */
+export async function inBatches<T>(
+  items: Iterable<T>,
+  work: (item: T) => Promise<unknown>,
+): Promise<void> {
+  const iterator = Iterator.from(items);
+  for (let isDone = false; !isDone;) {
+    const calls: Promise<unknown>[] = [];
+    while (!isDone && calls.length < CALLS_AT_ONCE) {
+      const next = iterator.next();
+      if (next.done) isDone = true;
+      else calls.push(work(next.value));
+    }
+    const results = await Promise.allSettled(calls);
+    const failure = results.find((result) => result.status === "rejected");
+    if (failure !== undefined) throw failure.reason;
+  }
+}
+
+/** Makes a folder and its missing parents. Those that it makes get `mode`, whatever the umask is. */
+export async function makeFolders(folder: string, mode: number): Promise<void> {
+  const first = await makeDirectoriesInPool(folder, mode);
+  if (first === undefined) return;
+  for (let made = folder; made.startsWith(first); made = dirname(made))
+    await fs.chmod(made, (await fs.stat(made)).mode | mode);
+}
+
+export function removeAll(path: string): Promise<void> {
+  return fs.rm(path, { force: true, recursive: true });
+}
+
+export function ifMissing(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== "ENOENT") throw error;
+}
