@@ -42,7 +42,7 @@ function possible(pairs: readonly (readonly [string, string])[]): Listing {
   return listing;
 }
 
-const NAMES = ["a", "b", "a/", "a/b", "a/c/", "a/c/d", "b/a", "link", "link/a", "A"];
+const NAMES = ["a", "b", "a/", "a/b", "a/c/", "a/c/d", "b/a", "link", "link/a", "A", "Icon\r"];
 const listings = fc
   .array(fc.tuple(fc.constantFrom(...NAMES), fc.constantFrom("1", "2", "#!1", "")), {
     maxLength: 6,

@@ -24,11 +24,16 @@ export interface Tree {
 export function fileNameProblem(name: string): string | undefined {
   if (name.length > PATH_MAX) return "it is too long";
   if (/(?:^|\/)\.{0,2}(?:\/|$)/.test(name)) return 'a part is empty, "." or ".."';
-  if (!name.isWellFormed() || /\p{Cc}/u.test(name))
-    return "it has a control character, or is not UTF-8";
+  if (!name.isWellFormed() || name.includes("\0")) return "it has NUL, or is not UTF-8";
   // Windows takes a backslash for a slash, and drops the dots and spaces at the end of a part.
-  if (!system.hasFileModes && /[\\:]|[. ](?:\/|$)/.test(name)) return "Windows has no such name";
-  return /(?:^|\/)\.quord-/i.test(name) ? "the agent uses such names itself" : undefined;
+  if (!system.hasFileModes && /[\\:\p{Cc}]|[. ](?:\/|$)/u.test(name))
+    return "Windows has no such name";
+  return name.split("/").some(isAgentsName) ? "the agent uses such names itself" : undefined;
+}
+
+/** Such as those of the temporary files of `patch.ts`, and of the files in `migration.ts`. */
+function isAgentsName(part: string): boolean {
+  return part.startsWith(".") && /\.quord-/i.test(part);
 }
 
 /** `a/b/c` gives `a/b`, and `a` gives `ROOT`. */

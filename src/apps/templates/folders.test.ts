@@ -86,7 +86,17 @@ describe("a folder", { concurrency: 4 }, () => {
 
   test("is not left by the name of a key", async (t) => {
     const { web1, change, names, once } = await setUp(t, { a: "1" });
-    for (const name of ["../x", "d/../../x", "/x", ".", "d//x", "x\0", ".quord-new-1", "d/"]) {
+    for (const name of [
+      "../x",
+      "d/../../x",
+      "/x",
+      ".",
+      "d//x",
+      "x\0",
+      ".quord-new-1",
+      ".folder.quord-files",
+      "d/",
+    ]) {
       await change({ [name]: "1" });
       await assert.rejects(once(), /cannot be a file/, name);
       await change({ [name]: null });
