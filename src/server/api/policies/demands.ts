@@ -1,7 +1,9 @@
 import {
+  bytesToKey,
   compareBytes,
   deeper,
   EMPTY_BYTES,
+  isProgressRecord,
   keyAfter,
   SliceBudget,
   type Slices,
@@ -119,6 +121,8 @@ export class DemandFinder {
     const { key, rangeEnd } = range;
     if (rangeEnd.length === 0 && isPolicyKey(key)) return;
     if (this.#policies.overlapping(key, rangeEnd).length === 0) return;
+    // With `maxDelete: 0`, a deployment in parts could otherwise never end.
+    if (rangeEnd.length === 0 && isProgressRecord(bytesToKey(key))) return;
     if (this.#isDenied(key, rangeEnd)) return;
     this.#deletes.push(range);
     yield* this.#countDeleted(demands, range);
