@@ -16,6 +16,7 @@ export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
 export {
   type CopiedPair,
+  type Further,
   type FurtherKeys,
   NEWEST_KEY,
   PrefixCopy,

@@ -5,7 +5,7 @@ import {
   SerialQueue,
 } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import { api, CODE, type Init } from "../../wire/proto/index.ts";
+import { api, CODE, type Init, type KeyRange } from "../../wire/proto/index.ts";
 import {
   type CallContext,
   type Client,
@@ -13,6 +13,7 @@ import {
   isForbidden,
   kv,
   pagesOf,
+  type Read,
   StatusError,
 } from "../core/index.ts";
 import { RangeFollower } from "./range-follower.ts";
@@ -51,7 +52,10 @@ export type CopiedPair = TextPair & Pick<api.KeyValue, "modRevision">;
  * Names further selections to copy, given the pairs of the fixed ones. A further selection is read
  * at the same revision as those pairs, and is read and watched only while it is named.
  */
-export type FurtherKeys = (under: (selection: Selection) => CopiedPair[]) => readonly Selection[];
+export type FurtherKeys = (under: (selection: Selection) => CopiedPair[]) => readonly Further[];
+
+/** With `isOptional`, one refusal ends all attempts to read it, so that they fill no audit log. */
+export type Further = Selection & { readonly isOptional?: boolean };
 
 /** The pairs of one selection, by their `key`. */
 type Pairs = Map<string, CopiedPair>;
@@ -99,6 +103,8 @@ export class PrefixCopy {
   #outerOf: Finder = () => undefined;
   readonly #stale: Set<Selection>;
   #failures = new Map<Selection, Error>();
+  /** The prefixes of the optional selections that the user may not read. */
+  readonly #givenUp = new Set<string>();
   #pairs = new Map<Selection, Pairs>();
   /** For each single key, the pair in the last event of its present stream. */
   readonly #lastEvents = new WeakMap<Selection, CopiedPair>();
@@ -158,6 +164,11 @@ export class PrefixCopy {
   failureOf(selection: Selection): Error | undefined {
     const outer = this.#outerOf(selection);
     return outer && this.#failures.get(outer);
+  }
+
+  /** Whether an optional selection has been refused. */
+  hasGivenUp({ prefix }: Selection): boolean {
+    return this.#givenUp.has(prefix);
   }
 
   /** The pairs of a selection, in no order. Later changes do not affect the returned array. */
@@ -257,7 +268,9 @@ export class PrefixCopy {
     [this.#listedBy, this.#waiting] = [number, undefined];
     this.#stale.clear();
     this.#replaced.clear();
-    this.#followOnly([...this.#fixed, ...further]);
+    for (const one of further)
+      if (one.isOptional && refusals.has(one)) this.#givenUp.add(one.prefix);
+    this.#followOnly([...this.#fixed, ...further.filter((one) => this.#isWanted(one))]);
     if (pairs.size === 0) this.#streams.abort();
     else if (this.#streams.signal.aborted) this.#streams = new AbortController();
     this.#onChange();
@@ -265,11 +278,15 @@ export class PrefixCopy {
   }
 
   /** A selection that is followed already keeps its object, by which its pairs and its watch are found. */
-  #furtherOf({ pairs }: Listing): Selection[] {
+  #furtherOf({ pairs }: Listing): Further[] {
     const under = (one: Selection): CopiedPair[] => pairsUnder(one, pairs.get(this.#outerOf(one)!));
-    const named = this.#furtherKeys?.(under) ?? [];
+    const named = (this.#furtherKeys?.(under) ?? []).filter((one) => this.#isWanted(one));
     const followed = outermostOf(named.map((one) => this.#outerOf(one) ?? one));
     return followed.filter((one) => !this.#fixed.includes(one));
+  }
+
+  #isWanted(one: Further): boolean {
+    return !(one.isOptional && this.hasGivenUp(one));
   }
 
   async #add(listing: Listing, one: Selection, own: Selection | undefined): Promise<void> {
@@ -307,11 +324,15 @@ export class PrefixCopy {
       if (kvs[0]?.modRevision === newest && count === earlier.size) return earlier;
       // The prefix that has brought events may go on changing, so nobody waits for its next ones.
       if (listing.mayWait && !this.#replaced.has(one)) throw new EventUnderWay();
+      // With the newer keys, the earlier ones have all present keys. If no more, none was deleted.
+      const merged = await addPages(
+        new Map(earlier),
+        { ...range, minModRevision: newest + 1 },
+        read,
+      );
+      if (merged.size === count) return merged;
     }
-    const pairs: Pairs = new Map();
-    for await (const page of pagesOf(range, { pageSize: PAGE_SIZE }, read))
-      for (const it of page.map(copyOf)) pairs.set(it.key, it);
-    return pairs;
+    return addPages(new Map(), range, read);
   }
 
   async #apply(own: Selection, events: readonly api.Event[]): Promise<void> {
@@ -331,6 +352,16 @@ export class PrefixCopy {
       }
     }
   }
+}
+
+async function addPages(
+  pairs: Pairs,
+  range: KeyRange & Pick<Init<api.RangeRequest>, "minModRevision">,
+  read: Read,
+): Promise<Pairs> {
+  for await (const page of pagesOf(range, { pageSize: PAGE_SIZE }, read))
+    for (const it of page.map(copyOf)) pairs.set(it.key, it);
+  return pairs;
 }
 
 function applyTo(pairs: Pairs, events: readonly api.Event[], replaced?: Replaced): void {
