@@ -1,13 +1,14 @@
+import { hostname } from "node:os";
 import { type Client, isTransient, StatusError } from "../../client/core/index.ts";
 import type { CatalogView } from "../../client/directory/index.ts";
-import { type FurtherKeys, PrefixCopy } from "../../client/recipes/index.ts";
+import { type FurtherKeys, PrefixCopy, type TextPair } from "../../client/recipes/index.ts";
 import {
   type Demand,
   type FileReport,
   type Reporter,
   stateOf,
 } from "../../client/rollouts/index.ts";
-import { quoteText } from "../../common/base/index.ts";
+import { isFileRecord, quoteText } from "../../common/base/index.ts";
 import { rawEnv } from "../../common/command-line/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import {
@@ -17,15 +18,17 @@ import {
   type Snapshot,
   type Texts,
 } from "../language/index.ts";
-import { standsForFolder } from "./contents.ts";
-import type { Drainer } from "./drainer.ts";
+import type { Drainer } from "../programs/index.ts";
 import { followFiles } from "./files.ts";
 import { LastLists, type Lists } from "./last-lists.ts";
-import { isFolder, prefixesOf, selectionsOf, type TemplateOptions } from "./options.ts";
+import { prefixesOf, selectionsOf, type TemplateOptions } from "./options.ts";
 import { type Choice, Stages } from "./stages.ts";
 
 const NOT_EMPTIED =
   "; the present file may still list some: delete it or set min-instances: 0 to write it without them";
+const HALF_WRITTEN =
+  " are changing in parts; if that deployment has stopped, finish it with quordctl deploy " +
+  "--continue, or deploy again";
 
 export interface Sources {
   readonly client: Client;
@@ -67,7 +70,10 @@ export type Reading = {
     }
   /** A read is in progress, or the catalog is stale (the catalog's owner logs that). */
   | { readonly kind: "waiting"; readonly cause?: undefined }
-  /** Keys or files cannot be read, or there are too few keys, or instances for a group or stage. */
+  /**
+   * Keys or files cannot be read, or there are too few keys, or instances for a group or stage.
+   * `isOutage` says that the cause is no failure of this machine, as while keys change in parts.
+   */
   | { readonly kind: "lacking"; readonly cause: string; readonly isOutage?: boolean }
   /** This file waits for more instances. The other files of its group may still be written. */
   | { readonly kind: "short"; readonly cause: string | undefined }
@@ -89,7 +95,9 @@ export function inputsOf(
   const stages = new Stages(all, from.machine);
   const selections = [...all.flatMap(selectionsOf), ...stages.records];
   const further: FurtherKeys | undefined =
-    stages.records.length === 0 ? undefined : (under) => stages.values(under);
+    stages.records.length + stages.progress.length === 0
+      ? undefined
+      : (under) => [...stages.values(under), ...stages.progress];
   const keys = new PrefixCopy(from.client, selections, signal, onChange, further);
   const shared = { from, keys, stages, signal, logger };
   return all.map((options) => new Inputs(options, shared, onChange));
@@ -109,7 +117,7 @@ export class Inputs {
   /** Why the stage may not be read, as of the last `read` that has got the keys. */
   stageRefusal: string | undefined;
   readonly #from: Sources;
-  readonly #stages: Stages | undefined;
+  readonly #stages: Stages;
   readonly #logger: Logger;
   readonly #options: TemplateOptions;
   readonly #keys: PrefixCopy;
@@ -125,7 +133,7 @@ export class Inputs {
     onChange: () => void,
   ) {
     this.#from = from;
-    this.#stages = options.stages ? stages : undefined;
+    this.#stages = stages;
     this.#logger = logger;
     [this.#options, this.#keys, this.#onChange] = [options, keys, onChange];
     const { files, services = [] } = options;
@@ -146,12 +154,12 @@ export class Inputs {
    * `hasFile` says whether the target exists.
    */
   read({ mayHold = false, hasFile = true } = {}): Reading {
-    const { env: names, vars, sourceKey } = this.#options;
+    const { env: names, vars, sourceKey, stages: takesStages } = this.#options;
     const [selections, copy, files] = [selectionsOf(this.#options), this.#keys, this.#files];
     if (mayHold && this.#catalog) this.#last ??= new LastLists(this.#options, this.#onChange);
     const { distrust } = this.#from;
     if (distrust !== undefined) return { kind: "lacking", cause: distrust };
-    const needed = [...selections, ...(this.#stages?.needs(copy) ?? [])];
+    const needed = [...selections, ...(takesStages ? this.#stages.needs(copy) : [])];
     for (const one of needed) {
       const failure = copy.failureOf(one);
       if (failure === undefined) continue;
@@ -164,9 +172,14 @@ export class Inputs {
     // A stale catalog comes from a cache file, which may be older than the existing target file.
     const isStale = this.#catalog?.isStale || needed.some((one) => copy.isStale(one));
     if (isLoading || isStale) return { kind: "waiting" };
-    const choice: Choice = this.#stages?.choose(this.#options, copy) ?? {
-      under: (one) => copy.under(one),
-    };
+    const folder = this.#stages.halfWrittenFor(this.#options, copy);
+    if (folder !== undefined) {
+      const cause = `the keys under ${quoteText(folder)}${HALF_WRITTEN}`;
+      return { kind: "lacking", cause, isOutage: true };
+    }
+    const choice: Choice = takesStages
+      ? this.#stages.choose(this.#options, copy)
+      : { under: (one) => copy.under(one) };
     const { under, demand } = choice;
     const isStaged = demand?.assignment.kind === "staged";
     this.#noteRefusal(choice.refusal);
@@ -183,10 +196,7 @@ export class Inputs {
       const kind = this.#options.group === undefined && !isStaged ? "short" : "lacking";
       return { kind, cause: cause!, demand };
     }
-    const set = Object.entries(names ? rawEnv(process.env) : {}).filter(([name]) =>
-      names?.includes(name),
-    );
-    const env = names && (Object.fromEntries(set) as Texts);
+    const env = names && environmentOf(names);
     const snapshot = { keys, source, services, local: { env, vars, files } };
     return { kind: "ready", snapshot, keys: read, cause, demand };
   }
@@ -197,8 +207,9 @@ export class Inputs {
     if (missing !== undefined) return `the key ${namesOf([missing])} does not exist`;
     const { minKeys = 1 } = this.#options;
     for (const merged of Map.groupBy(prefixesOf(this.#options), ({ folder }) => folder).values()) {
-      const pairs = merged.flatMap((one) => under(one));
-      const count = pairs.filter((it) => !isFolder(this.#options) || !standsForFolder(it)).length;
+      const count = merged.flatMap((one) =>
+        under(one).filter((it) => one.isExact || isCounted(it)),
+      ).length;
       if (count < minKeys) return `keys under ${namesOf(merged)}: ${count}, min-keys: ${minKeys}`;
     }
     return undefined;
@@ -242,6 +253,17 @@ export class Inputs {
     if (last === undefined || filled.length < needed) return { shortage };
     return last.isComplete ? { services, shortage } : { shortage: shortage + NOT_EMPTIED };
   }
+}
+
+/** A file record or a folder marker does not count for `min-keys`. */
+function isCounted({ name, value }: TextPair): boolean {
+  return !name.endsWith("/") || (value !== "" && !isFileRecord(name));
+}
+
+/** A shell sets `HOSTNAME` but does not export it, so a service seldom has that variable. */
+function environmentOf(names: readonly string[]): Texts {
+  const all = Object.entries({ HOSTNAME: hostname(), ...rawEnv(process.env) });
+  return Object.fromEntries(all.filter(([name]) => names.includes(name))) as Texts;
 }
 
 function namesOf(all: readonly Pick<Mounted, "prefix">[]): string {

@@ -1,9 +1,11 @@
 import { StatusError } from "../../client/core/index.ts";
-import type { PrefixCopy, Selection } from "../../client/recipes/index.ts";
+import type { Further, PrefixCopy, Selection } from "../../client/recipes/index.ts";
 import {
   type Demand,
+  halfWrittenFolders,
   type Overlay,
   overlayOf,
+  progressSelections,
   recordSelections,
   type Under,
   valueSelections,
@@ -28,12 +30,20 @@ interface Laid {
   readonly overlay: Overlay;
   readonly needs: readonly Selection[];
   readonly refusalOfValues: string | undefined;
+  readonly halfWritten: readonly string[];
 }
 
-/** Applies the rule of stages to the entries of one batch. It decides, and reads nothing itself. */
+/**
+ * Applies the rules of stages and of parts to the entries of one batch. It decides, and reads
+ * nothing itself.
+ */
 export class Stages {
   /** What the batch has to follow besides its own keys. */
   readonly records: readonly Selection[];
+  /** What the batch follows to see a change in parts, as far as its user may read it. */
+  readonly progress: readonly Further[];
+  /** The keys of all entries. */
+  readonly #all: readonly Selection[];
   /** The groups in which an entry takes stages. */
   readonly #groups: readonly (readonly TemplateOptions[])[];
   readonly #followed: readonly Selection[];
@@ -45,7 +55,9 @@ export class Stages {
       .map((group) => group.map(({ options }) => options))
       .filter((group) => group.some(({ stages }) => stages));
     this.#followed = this.#groups.flat().flatMap(selectionsOf);
+    this.#all = all.flatMap(selectionsOf);
     this.#machine = machine;
+    this.progress = progressSelections(this.#all);
     this.records = recordSelections(all.filter(({ stages }) => stages).flatMap(selectionsOf));
   }
 
@@ -57,6 +69,18 @@ export class Stages {
   /** The keys of stages that `choose` relies on. One that is refused is not among them. */
   needs(copy: PrefixCopy): readonly Selection[] {
     return this.#lay(copy).needs;
+  }
+
+  /**
+   * A folder of the batch whose keys are changing in parts; the entry must then keep its files. All
+   * entries with keys wait together, since one program reads their files. Staged values are a whole
+   * version, whatever the keys under them are.
+   */
+  halfWrittenFor(entry: TemplateOptions, copy: PrefixCopy): string | undefined {
+    if (selectionsOf(entry).length === 0) return undefined;
+    const { halfWritten, overlay } = this.#lay(copy);
+    const staged = entry.stages ? overlay.stagedNames.filter((name) => name.endsWith("/")) : [];
+    return halfWritten.find((folder) => !staged.some((name) => folder.startsWith(name)));
   }
 
   /** A machine that may not read a record uses the keys, so that a put still reaches it. */
@@ -86,6 +110,7 @@ export class Stages {
       overlay: overlayOf(stored, this.#followed, this.#machine),
       needs: [...this.records, ...values].filter((one) => !isRefused(copy, one)),
       refusalOfValues: refusalOf(copy, values),
+      halfWritten: halfWrittenFolders(copy, this.#all),
     });
   }
 }

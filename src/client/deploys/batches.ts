@@ -6,7 +6,7 @@ export function batchProblem(size: string): string | undefined {
 
 export interface Candidate {
   readonly machine: string;
-  /** The changed keys that the machine follows. */
+  /** The keys of the changed files that the machine follows. */
   readonly keys: readonly string[];
   /** Names what the machine would put to the test: those keys, and the prefixes that bring them. */
   readonly tries: readonly string[];

@@ -12,7 +12,7 @@ import { advance, NEW_WAIT, type Wait } from "./wait.ts";
 /** A hold can last hours, and each reading has the reports of all machines. */
 const HOLD_PAUSE_MS = 500;
 /** Answers to an ask that took longer than this are too old. Slow checks get twice as long next. */
-const FRESH_MS = 5000;
+export const FRESH_MS = 5000;
 /** A reason comes from a machine, and must not make the record too large to be written. */
 export const FAILURE_CHARS_MAX = 500;
 const CANNOT_CONFIRM = "cannot report that it is back, because the store is full";
@@ -100,6 +100,16 @@ export class Course {
     }
   }
 
+  /**
+   * Withdraws the word that the keys may change in parts, on which some machines wait. Call this
+   * after a write of the record, which stops the parts of every other command.
+   */
+  async withdrawConfirmation(): Promise<void> {
+    if (this.stage.parts?.kind !== "confirmed") return;
+    await this.#keys.verify(this.stage);
+    await this.write({ parts: { kind: "stored" }, ask: randomUUID() });
+  }
+
   /** Takes the machines back after a setback. */
   async undo({ failures, overtaken, message }: Setback): Promise<Outcome> {
     for (const failure of failures) this.#onEvent({ kind: "failed", ...failure });
@@ -183,7 +193,7 @@ export class Course {
     for (let wait = NEW_WAIT; ;) {
       const pauseMs = holdEnd === undefined ? undefined : pauseAround(holdEnd);
       const reading = await this.#fleet.next([], pauseMs);
-      const overtaken = await this.#keys.verify();
+      const overtaken = await this.#keys.verify(this.stage);
       if (overtaken.length > 0) throw new Setback([], overtaken);
       wait = this.#advance(wait, reading, named, "staged");
       if (wait.failures.length > 0) throw new Setback(wait.failures);
@@ -230,7 +240,7 @@ export class Course {
   /** The reports are read first, so that they are those of a stage that was still open. */
   async #read(): Promise<Reading> {
     const reading = await this.#fleet.next();
-    await this.#keys.verify();
+    await this.#keys.verify(this.stage);
     return reading;
   }
 }

@@ -1,14 +1,27 @@
 import { randomUUID } from "node:crypto";
+import { isProgressRecord } from "../../common/base/index.ts";
 import { type Client, mayPass, type StatusError } from "../core/index.ts";
-import { filesOfStage, followRollout, selectionOf, type Stage } from "../rollouts/index.ts";
+import { TxnOverLimit } from "../recipes/index.ts";
+import {
+  filesOfStage,
+  followRollout,
+  ifFailed,
+  type OpenStage,
+  selectionOf,
+  type Stage,
+} from "../rollouts/index.ts";
 import { Calls } from "./calls.ts";
-import { Course, FAILURE_CHARS_MAX, isFull, Setback } from "./course.ts";
-import { Fleet } from "./fleet.ts";
-import type { DeployEvent, Outcome } from "./outcome.ts";
+import { Course, FAILURE_CHARS_MAX, FRESH_MS, isFull, Setback } from "./course.ts";
+import { type Difference, differenceOf } from "./difference.ts";
+import { Fleet, type Reading } from "./fleet.ts";
+import type { Commit, DeployEvent, Outcome } from "./outcome.ts";
+import { PartFailed } from "./parts.ts";
 import { type Plan, planOf } from "./plan.ts";
+import { previewWrites } from "./preview.ts";
 import { Refused, type Request } from "./request.ts";
+import { isOverLimit } from "./split.ts";
 import { StageEnded, StageKeys } from "./stage-keys.ts";
-import { type Difference, differenceOf, subjectOf } from "./subject.ts";
+import { type Subject, subjectOf } from "./subject.ts";
 import { namedBy, presenceOf } from "./verdicts.ts";
 
 /**
@@ -75,30 +88,23 @@ export class Deployment {
       return subjectOf(found, { wanted: difference?.files, staged }, request, fresh);
     });
     this.#fleet = new Fleet(this.#calls, subject.stage);
-    const { machines } = await this.#fleet.next();
-    const asked = [...machines.keys()].filter((it) => !subject.stage.skipped.includes(it));
-    for (let [waitedMs, fewest] = [0, Infinity]; ;) {
-      const reading = await this.#fleet.next(asked);
-      const { absent, unknown } = presenceOf(reading, asked);
-      waitedMs = unknown.length < fewest ? 0 : waitedMs + reading.stepMs;
-      fewest = Math.min(fewest, unknown.length);
-      if (unknown.length > 0 && waitedMs <= LIFE_MS_MAX) continue;
-      const silent = [...absent, ...unknown].map(({ machine }) => machine);
-      return planOf(
-        subject,
-        request,
-        reading,
-        silent.filter((it) => reading.machines.has(it)),
-      );
-    }
+    const { reading, silent } = await this.#lookForLife(subject.stage);
+    const whole = planOf(subject, request, reading, silent);
+    if (!request.inParts || !mayTakeParts(whole)) return whole;
+    const refusal = await this.#calls.persist(() => this.#preview(whole));
+    if (!isOverLimit(refusal)) return whole;
+    const stage: Stage = { ...subject.stage, parts: { kind: "storing" } };
+    return planOf({ ...subject, stage }, request, reading, silent);
   }
 
-  /** Why the cluster would refuse the plan's writes, such as for a policy. Writes nothing. */
-  refusalOf(plan: Plan): Promise<StatusError | undefined> {
-    const { stage } = plan;
-    const batches = [...stage.batches, ...plan.batches];
-    const failure = "x".repeat(FAILURE_CHARS_MAX);
-    return this.#keys.refusalOf(plan, { ...stage, batches, failure });
+  /**
+   * Why the cluster would refuse the plan's writes, such as for a policy. Writes nothing. Rejects
+   * with `Refused` if they are too large.
+   */
+  async refusalOf(plan: Plan): Promise<StatusError | undefined> {
+    const refusal = await this.#preview(plan);
+    if (!(refusal instanceof TxnOverLimit) || !mayTakeParts(plan)) return refusal;
+    throw new Refused({ kind: "needsParts", reason: refusal.message });
   }
 
   /** Carries out the result of `plan`. */
@@ -106,42 +112,51 @@ export class Deployment {
     this.#calls.outageMs = plan.stage.pace.waitMs;
     if (plan.isUnchanged) {
       // This command needs no right to write, and an ended stage has no effect.
-      await this.removeEnded().catch(() => {});
+      await this.#keys.removeLeftover().catch(() => {});
       return this.#finish(plan, undefined, plan.reporting);
     }
     if (plan.isOpen) await this.#keys.write(plan.stage);
-    const valuesRevision = plan.isOpen ? plan.stage.valuesRevision : await this.#keys.open(plan);
-    const course = this.#courseOf({ ...plan.stage, valuesRevision });
-    let revision: number;
+    else if (plan.stage.parts) this.#onEvent({ kind: "storing" });
+    const course = this.#courseOf(plan.isOpen ? plan.stage : await this.#keys.open(plan));
+    let commit: Commit;
     try {
-      await course.goForward(plan);
-      await course.confirm();
+      if (plan.written === undefined) {
+        await course.withdrawConfirmation();
+        await course.goForward(plan);
+        await course.confirm();
+      }
       if (plan.isTrial) return { kind: "staged", machines: namedBy(course.stage) };
-      revision = await this.#commit(plan, course);
+      commit = course.stage.parts
+        ? await this.#commitInParts(plan, course)
+        : { revision: await this.#commit(plan, course) };
     } catch (error) {
       if (!(error instanceof Setback)) throw error;
       return course.undo(error);
     }
-    this.#onEvent({ kind: "committed", revision });
-    return this.#finish(plan, revision, namedBy(course.stage).length);
+    this.#onEvent({ kind: "committed", ...commit });
+    // A machine may have left since a half-written stage was confirmed.
+    return this.#finish(plan, commit, plan.written ? 0 : namedBy(course.stage).length);
   }
 
   /** The open stage. Writes nothing. */
   async findStage(): Promise<Stage> {
-    const { open, isUnknown } = await this.#keys.find();
-    if (open !== undefined) return open.stage;
-    throw new Refused({ kind: isUnknown ? "unknownRecord" : "noStage" });
+    return (await this.#findOpen()).stage;
   }
 
   /**
    * Takes the open stage over, even from a running command, and undoes it. With `id`, a stage with
    * another id counts as none, so that only the stage that a person has seen is undone. With
-   * `isForced`, it goes on although healthy machines break.
+   * `isForced`, it goes on although healthy machines break, and gives a half-written stage up.
    */
   async abort(waitMs?: number, id?: string, { isForced = false } = {}): Promise<Outcome> {
     for (let attempt = 1; ; attempt++) {
-      const open = await this.findStage();
+      const { stage: open, isHalfWritten } = await this.#findOpen();
       if ((id ?? open.id) !== open.id) throw new Refused({ kind: "noStage" });
+      if (isHalfWritten) {
+        if (!isForced) throw new Refused({ kind: "halfWritten" });
+        await this.#keys.remove(open);
+        return { kind: "abandoned" };
+      }
       const pace = { ...open.pace, waitMs: waitMs ?? open.pace.waitMs };
       const failure = open.failure ?? "aborted";
       this.#calls.outageMs = pace.waitMs;
@@ -150,6 +165,7 @@ export class Deployment {
       const course = this.#courseOf(open);
       try {
         await course.write({ owner: randomUUID(), ask: undefined, failure, pace });
+        await course.withdrawConfirmation();
       } catch (error) {
         if (isFull(error)) return course.removeUnconfirmed([]);
         if (error instanceof StageEnded && attempt < TAKEOVERS_MAX) continue;
@@ -162,7 +178,35 @@ export class Deployment {
   /** Removes what is left of a stage that writes of its keys have ended. */
   async removeEnded(): Promise<void> {
     const { ended } = await this.#keys.find();
-    if (ended !== undefined) await this.#keys.remove(ended, { hasEnded: true });
+    if (ended !== undefined) await this.#keys.removeLeftover();
+  }
+
+  async #findOpen(): Promise<OpenStage> {
+    const { open, isUnknown } = await this.#keys.find();
+    if (open !== undefined) return open;
+    throw new Refused({ kind: isUnknown ? "unknownRecord" : "noStage" });
+  }
+
+  /** Reads the reports until each machine has given a sign of life, or counts as silent. */
+  async #lookForLife({ skipped }: Stage): Promise<{ reading: Reading; silent: string[] }> {
+    const { machines } = await this.#fleet.next();
+    const asked = [...machines.keys()].filter((it) => !skipped.includes(it));
+    for (let [waitedMs, fewest] = [0, Infinity]; ;) {
+      const reading = await this.#fleet.next(asked);
+      const { absent, unknown } = presenceOf(reading, asked);
+      waitedMs = unknown.length < fewest ? 0 : waitedMs + reading.stepMs;
+      fewest = Math.min(fewest, unknown.length);
+      if (unknown.length > 0 && waitedMs <= LIFE_MS_MAX) continue;
+      const silent = [...absent, ...unknown].map(({ machine }) => machine);
+      return { reading, silent: silent.filter((it) => reading.machines.has(it)) };
+    }
+  }
+
+  #preview(plan: Plan): Promise<StatusError | undefined> {
+    const { stage } = plan;
+    const batches = [...stage.batches, ...plan.batches];
+    const failure = "x".repeat(FAILURE_CHARS_MAX);
+    return previewWrites(this.#calls, plan, { ...stage, batches, failure });
   }
 
   #courseOf(stage: Stage): Course {
@@ -192,25 +236,77 @@ export class Deployment {
     }
   }
 
+  /** Call this just after `confirm`, or for a half-written stage. `parts.ts` has the rule. */
+  async #commitInParts(plan: Plan, course: Course): Promise<Commit> {
+    const { parts } = course.stage;
+    const before = parts?.kind === "confirmed" ? parts.before : await this.#decide(course);
+    const writer = this.#keys.partWriter(course.stage);
+    this.#onEvent({ kind: "writing" });
+    let revision: number;
+    try {
+      await writer.writeKeys(plan.files, { before, isHalfWritten: plan.written !== undefined });
+      const settings = new Map(stagedOf(plan).filter(([key]) => !isProgressRecord(key)));
+      if ((await this.#keys.revisionOf(settings)) === undefined) throw new PartFailed();
+      revision = await writer.removeProgressRecords();
+    } catch (error) {
+      if (!(error instanceof PartFailed)) throw error;
+      // This rejects unless no part is in effect: none was written, or a rollback has undone them.
+      const overtaken = await this.#keys.verify(course.stage);
+      if (overtaken.length === 0) throw new StageEnded("stage");
+      await course.withdrawConfirmation();
+      throw new Setback([], overtaken);
+    }
+    // The stage has ended, and the next command removes what this one cannot.
+    await this.#keys.remove(course.stage, { hasEnded: true }).catch(ifStopped);
+    return { revision, before };
+  }
+
+  /** Stores that the keys will change in parts. Resolves to a revision before the first part. */
+  async #decide(course: Course): Promise<number> {
+    for (;;) {
+      const confirmedAt = performance.now();
+      const before = this.#keys.recordRevision;
+      await course.write({ parts: { kind: "confirmed", before } });
+      if (performance.now() - confirmedAt <= FRESH_MS) return before;
+      // An outage has made the evidence old.
+      await course.withdrawConfirmation();
+      await course.confirm();
+    }
+  }
+
   /** Undefined unless an attempt whose answer was lost has been applied. */
-  async #committedAt({ files }: Plan): Promise<number | undefined> {
-    const revision = await this.#keys.revisionOf(new Map(files.map((it) => [it.key, it.staged])));
+  async #committedAt(plan: Plan): Promise<number | undefined> {
+    const revision = await this.#keys.revisionOf(new Map(stagedOf(plan)));
     // Deletes leave no revision behind.
     return revision === 0 ? (await this.#keys.find()).revision : revision;
   }
 
   /** Makes the claim of `quordctl rollout`, and that the claim is about these files. */
-  async #finish(plan: Plan, committedAt: number | undefined, named: number): Promise<Outcome> {
+  async #finish(plan: Plan, commit: Commit | undefined, named: number): Promise<Outcome> {
     const { client, timeoutMs, signal } = this.#calls;
     const { files = new Map(), min = 1 } = plan.request;
-    const wanted = new Map([...files, ...plan.files.map((it) => [it.key, it.staged] as const)]);
-    const revision = committedAt ?? (await this.#keys.revisionOf(wanted));
+    const wanted = new Map([...files, ...stagedOf(plan)]);
+    const revision = commit?.revision ?? (await this.#keys.revisionOf(wanted));
     const { isExact } = selectionOf(this.#name);
     const limits = { min: Math.max(1, min, named), waitMs: plan.stage.pace.waitMs, timeoutMs };
     const rollout = await followRollout(client, { name: this.#name, isExact, signal, ...limits });
     const since = await this.#keys.revisionOf(wanted);
     if (revision === undefined || since === undefined || since > revision)
       throw new StageEnded("key");
-    return { kind: "committed", revision, rollout };
+    return { kind: "committed", ...commit, revision, rollout };
   }
+}
+
+/** Whether the plan is a new stage of several changes that would take one transaction. */
+function mayTakeParts({ isOpen, stage }: Subject): boolean {
+  return !isOpen && stage.parts === undefined && stage.changes.length > 1;
+}
+
+/** Each changed key with its new value; undefined for a delete. */
+function stagedOf({ files, written = [] }: Subject): [string, Uint8Array | undefined][] {
+  return [...written, ...files].map(({ key, staged }) => [key, staged]);
+}
+
+function ifStopped(error: unknown): void {
+  if (!(error instanceof StageEnded)) ifFailed(error);
 }

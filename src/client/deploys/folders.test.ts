@@ -66,6 +66,43 @@ test("more changes than a flat transaction takes are still one revision", async 
   assert.deepEqual([pairs.length, new Set(pairs.map((it) => it.modRevision)).size], [1000, 1]);
 });
 
+const RECORD = "a/.quord-executable-1/";
+
+test("a change of the executable bit alone is tried by the machines, and needs no prune", async (t) => {
+  const { deploy, lines, all, machines } = await start(t);
+  assert.ok(isComplete(await deploy({ a: "old", [RECORD]: "" })));
+  assert.deepEqual(lines, ["batch f1", "batch f2", "committed"]);
+  assert.ok(isComplete(await deploy({ b: "old" })));
+  assert.equal((await all(`shop/${RECORD}`)).length, 1, "the record stays with its file");
+  assert.ok(isComplete(await deploy({ a: "old" })));
+  assert.deepEqual(machines["f1"]!.files, ["old+old", "old+x+old", "old+old"]);
+});
+
+test("a prune deletes a record with its file, and keeps it with a kept or leased file", async (t) => {
+  const { deploy, client, all } = await start(t);
+  const lease = await client.lease({ ttl: 600 });
+  for (const name of ["gone", "kept", "leased"]) {
+    await client.put(`shop/${name}`, "v", name === "leased" ? { lease } : {});
+    await client.put(`shop/${name}/.quord-executable-1/`, "");
+  }
+  await client.put("shop/stray/.quord-executable-1/", "");
+  const keeps = (key: string): boolean => key === "shop/kept";
+  assert.ok(isComplete(await deploy({ a: "old" }, { prunes: true, keeps })));
+  assert.deepEqual(
+    (await all("shop/")).map(({ key }) => key.slice("shop/".length)),
+    ["a", "kept", "kept/.quord-executable-1/", "leased", "leased/.quord-executable-1/"],
+  );
+});
+
+test("a record or a folder marker is no file that a machine with stages must have tried", async (t) => {
+  const story = await startStory(t, 1);
+  await story.join("plain", { follows: "shop/", takesStages: false });
+  const texts = { [KEY]: "new", [`shop/${RECORD}`]: "", "shop/empty/": "" };
+  const files = new Map(Object.entries(texts).map(([key, text]) => [key, textToBytes(text)]));
+  const plan = await story.command({}, undefined, "shop/").plan({ files });
+  assert.deepEqual([plan.batches, plan.unfollowed], [[["m1"]], []]);
+});
+
 test("the same files continue a stage, and other files or an overlapping name do not", async (t) => {
   const { deploy, deployKey, lines } = await start(t);
   await assert.rejects(deploy({ b: "b2" }, {}, { holding: (stop) => stop() }), /canceled/);
@@ -118,12 +155,12 @@ test("an ended stage of a folder is removed without the values of a newer stage"
 test("a stage whose record would outgrow a request is refused before it is stored", async (t) => {
   const { command, client, join } = await start(t, { flags: ["--max-request-bytes=20000"] });
   for (let i = 0; i < 20; i++) await client.put(`shop/${i}${"k".repeat(400)}`, "");
-  const refusal = async (): Promise<string | undefined> => {
+  const refusal = async (): Promise<unknown> => {
     const deployment = command({}, undefined, "shop/");
     const plan = await deployment.plan({ files: new Map(), prunes: true });
-    return (await deployment.refusalOf(plan))?.message;
+    return deployment.refusalOf(plan);
   };
   assert.equal(await refusal(), undefined);
   await join("m".repeat(1000));
-  assert.match((await refusal()) ?? "", /too large/);
+  await assert.rejects(refusal(), /needsParts/);
 });

@@ -1,3 +1,4 @@
+import { isFileRecord, isProgressRecord } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { type Client, Deadline, kv, rangesOf } from "../core/index.ts";
 import { covers, rangeOfSelection, type Selection, textPairOf } from "../recipes/index.ts";
@@ -23,7 +24,7 @@ export interface MachineOptions {
 
 /**
  * Follows a key by the rule of stages and reports on it, without a disk or a program. If it follows
- * a folder, its file has the values of all keys, with `+` between them.
+ * a folder, its file has the values of all keys, with `+` between them, and `x` for a file record.
  */
 export class Machine {
   /** The files that the machine has had, without repetitions. */
@@ -61,7 +62,8 @@ export class Machine {
     const overlay = overlayOf(under, takesStages ? [selection] : [], name);
     const { assignment, holdMs = 0, ask, problem } = overlay.demandOn([selection]) ?? {};
     const pairs = overlay.under(selection).sort((a, b) => (a.key < b.key ? -1 : 1));
-    const file = pairs.map(({ value }) => value).join("+");
+    if (pairs.some((pair) => isProgressRecord(pair.name))) return;
+    const file = pairs.map((pair) => (isFileRecord(pair.name) ? "x" : pair.value)).join("+");
     if (file !== this.files.at(-1) && problem === undefined) {
       this.files.push(file);
       this.failure = failureOf(file);

@@ -26,12 +26,23 @@ export type DeployEvent =
   | { readonly kind: "overtaken"; readonly keys: readonly string[] }
   /** These machines go back to the keys. */
   | { readonly kind: "returning"; readonly machines: readonly string[] }
+  /** The staged values are stored in parts, or the keys change in parts, from now on. */
+  | { readonly kind: "storing" | "writing" }
   /** The keys have changed, and the stage is gone. */
-  | { readonly kind: "committed"; readonly revision: number };
+  | ({ readonly kind: "committed" } & Commit);
+
+export interface Commit {
+  /** The keys have had the files since this revision. */
+  readonly revision: number;
+  /** Only for a change in parts: the last revision before its first part. */
+  readonly before?: number | undefined;
+}
 
 export type Outcome =
-  /** The keys have had the files since `revision`. Only a complete `rollout` is a success. */
-  | { readonly kind: "committed"; readonly revision: number; readonly rollout: Rollout }
+  /** Only a complete `rollout` is a success. */
+  | ({ readonly kind: "committed"; readonly rollout: Rollout } & Commit)
+  /** A half-written stage is gone. Its progress records stay until the next deployment. */
+  | { readonly kind: "abandoned" }
   /** A trial: these machines have the staged values, and the stage stays open. */
   | { readonly kind: "staged"; readonly machines: readonly string[] }
   /** The stage is gone, and has changed no key. An abort has neither `failures` nor `overtaken`. */

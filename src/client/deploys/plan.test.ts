@@ -71,7 +71,6 @@ test("enough machines must take stages, and one of them each key that a machine 
   refuses({ files, min: 2 }, { rows: { m1: plain, m2: {} } }, "tooFew");
   refuses({ files, skip: ["m1"] }, { rows: { m1: {}, m2: { changed: [] } } }, "untried", "m1");
   refuses({ files, min: 2, skip: ["m1"] }, { rows: { m1: {}, m2: {} } }, "tooFew");
-  refuses({ files }, { rows: { m1: { isOutdated: true } } }, "outdated", "m1");
   const { batches, unfollowed } = plan({ files }, { rows: { m1: { changed: [] } } });
   assert.deepEqual([batches, unfollowed], [[], [FILE.key]]);
 });

@@ -1,5 +1,5 @@
 /** Decides which machines get the changes in which order, before anything is written. */
-import { idOf, type Stage } from "../rollouts/index.ts";
+import { filesAmong, idOf, type Stage } from "../rollouts/index.ts";
 import { batchesOf, type Candidate } from "./batches.ts";
 import { type Reading, type Row, stagedRows, takesStages } from "./fleet.ts";
 import type { Problem } from "./outcome.ts";
@@ -21,7 +21,7 @@ export interface Plan extends Subject {
   readonly candidates: ReadonlyMap<string, Candidate>;
   /** These take no stages for at least one changed file, and get it when the keys change. */
   readonly unstaged: readonly string[];
-  /** The changed keys that no machine follows. */
+  /** The changed files that no machine follows. */
   readonly unfollowed: readonly string[];
   /** The machines on which the present file has failed. They come first, as they are down anyway. */
   readonly failed: readonly Problem[];
@@ -41,11 +41,12 @@ export function planOf(
   const { stage } = subject;
   const { machines: wanted } = request;
   const all = [...reading.machines.keys()].filter((it) => !stage.skipped.includes(it)).sort(byName);
+  if (subject.written !== undefined) return planOfRest(subject, request, all.length);
   const named = namedBy(stage);
   const able = all.filter((machine) => stagedRows(reading, machine).length > 0);
   const left = able.filter((it) => !named.includes(it) && (wanted?.includes(it) ?? true));
   const used = [...named, ...left];
-  const tried = new Set(able.flatMap((it) => stagedRows(reading, it).flatMap(changedOf)));
+  const tried = filesIn(able.flatMap((it) => stagedRows(reading, it)));
   const refusal = refusalOf(stage, request, reading, { all, able, used, silent, tried });
   if (refusal !== undefined) throw new Refused(refusal);
   // A file that waits for its first keys also reports a failure.
@@ -70,18 +71,39 @@ export function planOf(
     batches: batchesOf(waiting!, stage.pace.batch, done!),
     candidates,
     unstaged: all.filter((machine) => reading.machines.get(machine)!.some(isUnstaged)),
-    unfollowed: stage.changes.map(({ key }) => key).filter((key) => !tried.has(key)),
+    unfollowed: filesAmong(stage.changes.map(({ key }) => key)).filter((key) => !tried.has(key)),
     failed,
     stagedFailures: verdictOf(reading, named, stage, "staged").failed,
   };
 }
 
-const changedOf = ({ changed }: Row): readonly string[] => changed;
+/** The machines of a half-written stage have confirmed it, and none has a say any longer. */
+function planOfRest(subject: Subject, request: Request, reporting: number): Plan {
+  return {
+    ...subject,
+    request,
+    isUnchanged: false,
+    isTrial: false,
+    reporting,
+    named: namedBy(subject.stage),
+    batches: [],
+    candidates: new Map(),
+    unstaged: [],
+    unfollowed: [],
+    failed: [],
+    stagedFailures: [],
+  };
+}
+
+/** The changed files that these rows follow. Rows with the same selections share their list. */
+function filesIn(rows: readonly Row[]): Set<string> {
+  return new Set(filesAmong([...new Set(rows.map(({ changed }) => changed))].flat()));
+}
 
 /** A key may be good for a machine that copies it, and bad for one that renders its whole folder. */
 function candidateOf(reading: Reading, machine: string): Candidate {
   const rows = stagedRows(reading, machine);
-  const keys = new Set(rows.flatMap(changedOf));
+  const keys = filesIn(rows);
   const ways = rows.flatMap((row) => row.keys.filter(({ isExact }) => !isExact));
   const tries = [...Array.from(keys, (prefix) => ({ prefix, isExact: true })), ...ways].map(idOf);
   return { machine, keys: [...keys], tries };
@@ -90,7 +112,7 @@ function candidateOf(reading: Reading, machine: string): Candidate {
 interface Census {
   /** The machines that report, without the skipped ones. */
   readonly all: readonly string[];
-  /** Those of them that take stages of a changed key, and the keys of which one does. */
+  /** Those of them that take stages of a changed key, and the files of which one does. */
   readonly able: readonly string[];
   readonly tried: ReadonlySet<string>;
   /** The machines that the stage names, or will name. */
@@ -114,18 +136,24 @@ function refusalOf(
     ["takeNoStages", wanted?.filter((machine) => !isUnchanged && !able.includes(machine))],
     ["silent", [...missing, ...(wanted ? used : all).filter((it) => silent.includes(it))]],
     ["sameName", used.filter((machine) => hasLivingTwins(reading, machine))],
-    ["outdated", usedWith((row) => row.isOutdated)],
+    ["knowNoParts", stage.parts && all.filter((it) => cannotTakeParts(reading, it))],
     ["mayNotReadStage", usedWith((row) => !row.takesStages)],
   ] as const;
   for (const [kind, machines = []] of unfit)
     if (machines.length > 0) return { kind, machines: machines.toSorted(byName) };
   const rowsOf = (machine: string): readonly Row[] => reading.machines.get(machine)!;
   const untriedOf = (machine: string): string[] =>
-    rowsOf(machine).flatMap((row) => row.changed.filter((key) => !tried.has(key)));
+    [...filesIn(rowsOf(machine))].filter((key) => !tried.has(key));
   // Skipped machines count too, as they get the files with the keys.
   const machines = wanted ? [] : [...reading.machines.keys()].filter((it) => untriedOf(it).length);
   const keys = [...new Set(machines.flatMap(untriedOf))];
   if (keys.length > 0) return { kind: "untried", keys, machines };
   const count = all.filter((machine) => isUnchanged || rowsOf(machine).some(takesStages)).length;
   return count < min ? { kind: "tooFew", count, min } : undefined;
+}
+
+/** One changed key cannot be a mix, so a machine that takes no stage of it needs to know nothing. */
+function cannotTakeParts({ machines }: Reading, machine: string): boolean {
+  const rows = machines.get(machine)!.filter((row) => !row.knowsParts && row.changed.length > 0);
+  return rows.some(takesStages) || filesIn(rows).size > 1;
 }

@@ -26,9 +26,17 @@ export interface Request {
 
 export type Refusal =
   | { readonly kind: "noMachines" | "noStage" | "unknownRecord" | "fileChanged" }
+  /** A command has stopped while it stored the values in parts, or while it changed the keys. */
+  | { readonly kind: "halfStored" | "halfWritten" }
   /** The stage has other changes, or has another name that overlaps this one. */
   | { readonly kind: "stageOpen"; readonly stage: Stage }
   | { readonly kind: "overtaken"; readonly keys: readonly string[] }
+  /** The change needs `inParts`. `reason` is the text of the limit that one transaction exceeds. */
+  | { readonly kind: "needsParts"; readonly reason: string }
+  /** Even with parts, one request must take this key's value, or without `key` the stage's record. */
+  | { readonly kind: "tooLarge"; readonly key?: string | undefined }
+  /** The files come from a revision between two parts. `before` is the last revision before those. */
+  | { readonly kind: "mixedFiles"; readonly before: number | undefined }
   | { readonly kind: "tooFew"; readonly count: number; readonly min: number }
   /** A policy would refuse the deletes at the end of the stage. */
   | { readonly kind: "endRefused"; readonly reason: string }
@@ -44,7 +52,7 @@ export type Refusal =
         | "silent"
         | "sameName"
         | "mayNotReadStage"
-        | "outdated"
+        | "knowNoParts"
         | "unknown"
         | "takeNoStages";
       readonly machines: readonly string[];

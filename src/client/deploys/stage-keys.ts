@@ -1,23 +1,27 @@
 import { anyTextToBytes, bytesToAnyText } from "../../common/base/index.ts";
 import type { api, Init } from "../../wire/proto/index.ts";
 import { ifForbidden, StatusError } from "../core/index.ts";
-import { dryRun } from "../history/index.ts";
-import { commitSteps, overlap, rangeOfSelection, type SendTxn } from "../recipes/index.ts";
+import { commitSteps, overlap, NEWEST_KEY, rangeOfSelection } from "../recipes/index.ts";
 import {
   decodeStage,
   encodeStage,
+  filesOfStage,
   ifOpen,
   type OpenStage,
   pairsByKey,
   recordKeyOf,
   recordSelections,
+  scopeOf,
   selectionOf,
   type Stage,
   stageNameOf,
 } from "../rollouts/index.ts";
 import { deletesTooMany, list } from "../transfer/index.ts";
 import type { Calls } from "./calls.ts";
+import { PartFailed, PartWriter } from "./parts.ts";
+import { preview } from "./preview.ts";
 import { Refused } from "./request.ts";
+import { eachPart } from "./split.ts";
 import { isSameValue, type Subject } from "./subject.ts";
 import {
   closingSteps,
@@ -26,11 +30,12 @@ import {
   noPutsAfter,
   openingSteps,
   putRecord,
-  removeEachValue,
   removeEndedValues,
+  removeKey,
   removeRecord,
+  removeValue,
   removeValues,
-  withoutValue,
+  tokenKeyOf,
 } from "./transactions.ts";
 
 /** The record of a name, at one revision. */
@@ -45,7 +50,8 @@ export interface Found {
 
 /** Somebody else has changed the keys or the stage, or a restore has. This command has stopped. */
 export class StageEnded extends Error {
-  readonly changed: "key" | "stage";
+  /** `part` says that the keys are half written, so that the machines keep their files. */
+  readonly changed: "key" | "stage" | "part";
 
   constructor(changed: StageEnded["changed"]) {
     super(`the ${changed} was changed meanwhile`);
@@ -69,9 +75,16 @@ export class StageKeys {
   /** What `find` has read, or this command has written since. */
   #record: Pick<api.KeyValue, "value" | "modRevision"> | undefined;
   #found: Found | undefined;
+  /** What `verify` has last found, with the state of the keys from which it has found that. */
+  #verified: { readonly state: string; readonly open: OpenStage | undefined } | undefined;
 
   constructor(calls: Calls, name: string) {
     [this.#calls, this.#name, this.#recordKey] = [calls, name, recordKeyOf(name)];
+  }
+
+  /** The revision of this command's last write of the record. */
+  get recordRevision(): number {
+    return this.#record!.modRevision;
   }
 
   /** The next write requires that the record is still so. */
@@ -101,57 +114,47 @@ export class StageKeys {
   }
 
   /**
-   * Rejects if the record is no longer as this command knows it, or if the stage has ended.
-   * Resolves to the changed keys that somebody else has written.
+   * Rejects if the record is no longer as this command has written it for `stage`, or if the stage
+   * has ended or is half written. Resolves to the changed keys that somebody else has written.
    */
-  async verify(): Promise<readonly string[]> {
-    const { record, open } = await this.#read();
-    if (!isSameValue(record?.value, this.#record?.value)) throw new StageEnded("stage");
+  async verify(stage: Stage): Promise<readonly string[]> {
+    const { read } = this.#calls;
+    const { open } = (this.#verified = await this.#calls.persist(async () => {
+      const { kvs, header } = await read({ key: anyTextToBytes(this.#recordKey) });
+      if (!isSameValue(kvs[0]?.value, this.#record?.value)) throw new StageEnded("stage");
+      // This runs several times a second, so a large folder is listed only if it has changed.
+      const { revision } = header;
+      const keys = await read({ ...rangeOfSelection(scopeOf(stage)), ...NEWEST_KEY, revision });
+      const state = `${stage.id} ${keys.kvs[0]?.modRevision} ${keys.count}`;
+      if (state === this.#verified?.state) return this.#verified;
+      return { state, open: await ifOpen(read, stage, revision) };
+    }));
     if (open === undefined) throw new StageEnded("key");
+    if (open.isHalfWritten) throw new StageEnded("part");
     return open.overtaken;
   }
 
   /**
-   * Why the cluster would refuse the stage, its `largest` record, or the change at its end. Writes
-   * nothing.
-   */
-  refusalOf(subject: Subject, largest: Stage): Promise<StatusError | undefined> {
-    const { send } = this.#calls;
-    return this.#dryRun(async (ask) => {
-      // The keys' policies also answer a user who only reads. The next question is then denied.
-      if (!subject.isOpen) await commitSteps(ask, openingSteps(subject)).catch(ifForbidden);
-      await commitSteps(ask, closingSteps(subject));
-      // etcd has no dry run, but checks the permissions for a branch that it does not take, and
-      // counts its operations. quord's policies check that branch too.
-      const never = hasRevision(this.#recordKey, -1);
-      await commitSteps(send, closingSteps(subject).map(withoutValue), [never]);
-      // Each later write has the record twice: as it was, and as it will be.
-      const sameRecord = hasValue(this.#recordKey, encodeStage(largest));
-      await commitSteps(send, [putRecord(largest)], [never, sameRecord]);
-    });
-  }
-
-  /**
    * Stores a new stage, unless a stage of an overlapping name was written since `find`. It takes
-   * the place of one that has ended. Resolves to the revision of its values. Also rejects with
-   * `Refused`.
+   * the place of one that has ended, or is half stored. Resolves to the stage as it is stored. Also
+   * rejects with `Refused`.
    */
-  async open(subject: Subject): Promise<number> {
-    const { revision, ended } = this.#found!;
-    if (ended !== undefined) await this.remove(ended, { hasEnded: true }).catch(ifForbidden);
+  async open(subject: Subject): Promise<Stage> {
+    const { revision } = this.#found!;
+    await this.removeLeftover().catch(ifForbidden);
     const records = recordSelections([selectionOf(this.#name)]);
     const guards = [this.#sameRecord(), ...records.map((one) => noPutsAfter(one, revision))];
-    const steps = openingSteps(subject);
-    await this.#store(subject.stage, () => commitSteps(this.#calls.send, steps, guards));
-    const valuesRevision = this.#record!.modRevision;
-    // A policy counts only the deletes of keys that exist, so `refusalOf` has missed the values.
-    const deletes = closingSteps(subject).filter((step) => "requestDeleteRange" in step);
-    const refusal = await this.#calls.persist(() =>
-      this.#dryRun((ask) => commitSteps(ask, deletes)),
-    );
-    if (refusal === undefined || !deletesTooMany(refusal)) return valuesRevision;
-    await this.remove({ ...subject.stage, valuesRevision });
-    throw new Refused({ kind: "endRefused", reason: refusal.message });
+    const { stage } = subject;
+    const steps = stage.parts ? [putRecord(stage)] : openingSteps(subject);
+    await this.#store(stage, () => commitSteps(this.#calls.send, steps, guards));
+    return stage.parts ? this.#storeInParts(subject) : this.#checkEnd(subject);
+  }
+
+  /** Removes the stage that `find` has found, if it has ended or is half stored. */
+  async removeLeftover(): Promise<void> {
+    const { open, ended } = this.#found!;
+    if (ended !== undefined) await this.remove(ended, { hasEnded: true });
+    else if (open?.stage.parts?.kind === "storing") await this.remove(open.stage);
   }
 
   write(stage: Stage): Promise<void> {
@@ -164,9 +167,12 @@ export class StageKeys {
    * undefined if a key or the record has changed. Tries only once, because evidence gets old.
    */
   commit(subject: Subject): Promise<number | undefined> {
-    // A comparison of the record's bytes would make this request grow with the fleet.
-    const sameRecord = hasRevision(this.#recordKey, this.#record!.modRevision);
-    return commitSteps(this.#calls.send, closingSteps(subject), [sameRecord]);
+    return commitSteps(this.#calls.send, closingSteps(subject), [this.#sameRevision()]);
+  }
+
+  /** For the parts that follow this command's last write of the record, which stored `stage`. */
+  partWriter(stage: Stage): PartWriter {
+    return new PartWriter(this.#calls, stage, this.#sameRevision());
   }
 
   /**
@@ -191,9 +197,13 @@ export class StageKeys {
     const values = hasEnded ? removeEndedValues(stage) : removeValues(stage);
     const send = (...success: Init<api.RequestOp>[]): Promise<api.TxnResponse> =>
       this.#calls.persist(() => this.#calls.send({ compare: [this.#sameRecord()], success }));
+    // The token is newer than the values, and would pass for a value of a later stage.
+    if (stage.parts) await send(removeKey(tokenKeyOf(stage)));
     const { succeeded } = await send(values, removeRecord(stage)).catch(async (error: unknown) => {
       if (!(error instanceof StatusError && deletesTooMany(error))) throw error;
-      for (const one of removeEachValue(stage)) await send(one);
+      await eachPart(stage.changes, (part) =>
+        send(...part.map(({ key }) => removeValue(stage, key))),
+      );
       return send(removeRecord(stage));
     });
     if (!succeeded) {
@@ -206,9 +216,33 @@ export class StageKeys {
     this.#record = undefined;
   }
 
-  #dryRun(change: (ask: SendTxn) => Promise<unknown>): Promise<StatusError | undefined> {
-    const { client, limits } = this.#calls;
-    return dryRun({ call: (method, request) => client.call(method, request, limits()) }, change);
+  async #checkEnd(subject: Subject): Promise<Stage> {
+    const stage = { ...subject.stage, valuesRevision: this.#record!.modRevision };
+    // A policy counts only the deletes of keys that exist, so `previewWrites` has missed the values.
+    const deletes = closingSteps(subject).filter((step) => "requestDeleteRange" in step);
+    const refusal = await this.#calls.persist(() =>
+      preview(this.#calls, (ask) => commitSteps(ask, deletes)),
+    );
+    if (refusal === undefined || !deletesTooMany(refusal)) return stage;
+    await this.remove(stage);
+    throw new Refused({ kind: "endRefused", reason: refusal.message });
+  }
+
+  async #storeInParts({ stage: storing, files }: Subject): Promise<Stage> {
+    const valuesRevision = await this.partWriter(storing)
+      .storeValues(files)
+      .catch(async (error: unknown) => {
+        if (error instanceof Refused) await this.remove(storing);
+        throw error instanceof PartFailed ? new StageEnded("stage") : error;
+      });
+    const stage: Stage = { ...storing, valuesRevision, parts: { kind: "stored" } };
+    // A machine notices only a write that comes after the last part.
+    const { read } = this.#calls;
+    const stored = await this.#calls.persist(() => filesOfStage(read, { stage, revision: 0 }));
+    if (stored.some((file, at) => !isSameValue(file.staged, files[at]!.staged)))
+      throw new Refused({ kind: "fileChanged" });
+    await this.write(stage);
+    return stage;
   }
 
   async #store(stage: Stage, send: () => Promise<number | undefined>): Promise<void> {
@@ -223,6 +257,11 @@ export class StageKeys {
   #sameRecord(): Init<api.Compare> {
     if (this.#record === undefined) return hasRevision(this.#recordKey, 0);
     return hasValue(this.#recordKey, this.#record.value);
+  }
+
+  /** For a large request, which a comparison of the record's bytes would make grow with the fleet. */
+  #sameRevision(): Init<api.Compare> {
+    return hasRevision(this.#recordKey, this.recordRevision);
   }
 
   #read(): Promise<Found & { readonly record: api.KeyValue | undefined }> {

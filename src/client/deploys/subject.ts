@@ -1,65 +1,35 @@
 /** Decides which keys a command changes, and whether that opens a stage or continues one. */
-import {
-  anyTextToBytes,
-  bytesToAnyText,
-  compareBytes,
-  equalBytes,
-} from "../../common/base/index.ts";
-import type { Read } from "../core/index.ts";
-import { keyOf } from "../history/index.ts";
-import type { Pace, Stage, StagedChange, StagedFile } from "../rollouts/index.ts";
-import { planImport } from "../transfer/index.ts";
+import { equalBytes, isProgressRecord } from "../../common/base/index.ts";
+import type { Pace, Stage, GuardedFile } from "../rollouts/index.ts";
 import { batchProblem } from "./batches.ts";
+import type { Difference } from "./difference.ts";
 import { DEFAULT_PACE, Refused, type Request } from "./request.ts";
 import type { Found } from "./stage-keys.ts";
-
-/** How the keys differ from the files of a request. */
-export interface Difference {
-  /** In the order of the keys. */
-  readonly files: readonly (StagedFile & StagedChange)[];
-  /** How many keys have no file, and are kept because they have a lease. */
-  readonly leased: number;
-}
 
 /** Some changes, and the stage that has them or will have them. */
 export interface Subject {
   readonly stage: Stage;
   readonly isOpen: boolean;
   /** Each that is no delete has its `staged` value. There are none if the keys are as wanted. */
-  readonly files: readonly StagedFile[];
+  readonly files: readonly GuardedFile[];
+  /** Only for a half-written stage: the changes that the keys have, which `files` then lacks. */
+  readonly written?: readonly GuardedFile[] | undefined;
 }
 
 /** What is new about a command, which a pure step cannot draw. */
 export type Fresh = Pick<Stage, "name" | "id" | "owner" | "openedAt">;
 
-/** Compares the keys at `revision`, or for 0 the present ones. Rejects as `read` does. */
-export async function differenceOf(
-  read: Read,
-  name: string,
-  { files = new Map(), prunes }: Request,
-  revision: number,
-): Promise<Difference> {
-  const wanted = Array.from(files, ([key, value]) => ({ key: anyTextToBytes(key), value }));
-  wanted.sort((a, b) => compareBytes(a.key, b.key));
-  const pruned = prunes && name.endsWith("/") ? anyTextToBytes(name) : undefined;
-  const { changes, leased } = await planImport(read, wanted, pruned, revision);
-  const changed = changes.map((change) => ({
-    key: bytesToAnyText(keyOf(change)),
-    base: change.before?.modRevision ?? 0,
-    isDelete: change.after === undefined,
-    present: change.before?.value,
-    staged: change.after?.value,
-  }));
-  return { files: changed, leased };
+interface Changes {
+  /** Undefined for a request without files. */
+  readonly wanted: Difference["files"] | undefined;
+  /** The files of the open stage. */
+  readonly staged: readonly GuardedFile[];
 }
 
-/**
- * `wanted` is undefined for a request without files, and `staged` has the files of the open stage.
- * Throws `Refused`.
- */
+/** Throws `Refused`. */
 export function subjectOf(
   { open, isUnknown }: Found,
-  { wanted, staged }: { wanted: Difference["files"] | undefined; staged: readonly StagedFile[] },
+  { wanted, staged }: Changes,
   request: Request,
   fresh: Fresh,
 ): Subject {
@@ -69,8 +39,9 @@ export function subjectOf(
     (machine) => !request.machines?.includes(machine),
   );
   const chosen = { pace, skipped, note: request.note ?? open?.stage.note, owner: fresh.owner };
-  if (open === undefined) {
-    if (wanted === undefined) throw new Refused({ kind: "noStage" });
+  // A half-stored stage has reached no machine, so a new one takes its place.
+  if (open === undefined || open.stage.parts?.kind === "storing") {
+    if (wanted === undefined) throw new Refused({ kind: open ? "halfStored" : "noStage" });
     const changes = wanted.map(({ key, base, isDelete }) => ({ key, base, isDelete }));
     const stage = { ...fresh, ...chosen, changes, valuesRevision: 0, batches: [], returned: [] };
     return { stage, isOpen: false, files: wanted };
@@ -78,18 +49,29 @@ export function subjectOf(
   if (open.overtaken.length > 0) throw new Refused({ kind: "overtaken", keys: open.overtaken });
   if (batchProblem(pace.batch) !== undefined) throw new Refused({ kind: "unknownRecord" });
   if (staged.some((it) => !it.isDelete && !it.staged)) throw new Refused({ kind: "fileChanged" });
+  const stage = { ...open.stage, ...chosen, ask: undefined, failure: undefined };
+  if (open.isHalfWritten) return restOf(stage, { wanted, staged }, request);
   if (wanted && !areSame(wanted, staged))
     throw new Refused({ kind: "stageOpen", stage: open.stage });
-  const stage = { ...open.stage, ...chosen, ask: undefined, failure: undefined };
   return { stage, isOpen: true, files: staged };
+}
+
+/** What is left to write of a half-written stage. That includes keys that others have written. */
+function restOf(stage: Stage, { wanted, staged }: Changes, { machines }: Request): Subject {
+  const isSetting = ({ key }: GuardedFile): boolean => !isProgressRecord(key);
+  const isWritten = (file: GuardedFile): boolean => isSameValue(file.present, file.staged);
+  const files = staged.filter(isSetting).filter((file) => !isWritten(file));
+  if (machines !== undefined || (wanted && !areSame(wanted.filter(isSetting), files)))
+    throw new Refused({ kind: "halfWritten" });
+  return { stage, isOpen: true, files, written: staged.filter(isSetting).filter(isWritten) };
 }
 
 /** Undefined stands for a key that does not exist. */
 export const isSameValue = (a: Uint8Array | undefined, b: Uint8Array | undefined): boolean =>
   a === undefined || b === undefined ? a === b : equalBytes(a, b);
 
-function areSame(a: readonly StagedFile[], b: readonly StagedFile[]): boolean {
-  const isSame = (one: StagedFile, other: StagedFile): boolean =>
+function areSame(a: readonly GuardedFile[], b: readonly GuardedFile[]): boolean {
+  const isSame = (one: GuardedFile, other: GuardedFile): boolean =>
     one.key === other.key && isSameValue(one.staged, other.staged);
   return a.length === b.length && a.every((one, at) => isSame(one, b[at]!));
 }

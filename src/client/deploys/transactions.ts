@@ -1,5 +1,5 @@
 /** The steps of the transactions that open and end a stage. `commitSteps` nests them as needed. */
-import { anyTextToBytes } from "../../common/base/index.ts";
+import { anyTextToBytes, progressRecordOf, textToBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
 import { type commitSteps, rangeOfSelection, type Selection } from "../recipes/index.ts";
 import {
@@ -9,6 +9,7 @@ import {
   recordKeyOf,
   scopeOf,
   type Stage,
+  type GuardedFile,
   valueKeyOf,
   valuesOf,
 } from "../rollouts/index.ts";
@@ -27,20 +28,36 @@ type Content = Pick<Subject, "stage" | "files">;
  * it will not refuse the end for its size.
  */
 export function openingSteps({ stage, files }: Content): Step[] {
-  const puts = files.flatMap(({ key, staged }) =>
-    staged ? put(valueKeyOf(stage, key), staged) : [],
-  );
-  return [...sameBases(stage), ...puts, putRecord(stage)];
+  return [...sameBases(stage.changes), ...valuePartSteps(stage, files), putRecord(stage)];
+}
+
+/** Stores the values of these files. */
+export function valuePartSteps(stage: Stage, files: readonly GuardedFile[]): Step[] {
+  return files.flatMap(({ key, staged }) => (staged ? put(valueKeyOf(stage, key), staged) : []));
 }
 
 /** Changes the keys, stores the note, and removes the stage. */
 export function closingSteps({ stage, files }: Content): Step[] {
-  const changes = files.map(({ key, staged }) =>
-    staged ? put(key, staged) : remove(exactly(key)),
-  );
-  const note = stage.note === undefined ? [] : [put(noteKeyOf(stage.name), encodeNote(stage.note))];
-  return [...sameBases(stage), ...changes, ...note, removeValues(stage), removeRecord(stage)];
+  const changes = [...files.map(changeKey), ...putNote(stage)];
+  return [...sameBases(stage.changes), ...changes, removeValues(stage), removeRecord(stage)];
 }
+
+/**
+ * Changes these keys, and puts the progress records of their folders with the value `before`. Each
+ * part stores the note, because a note belongs to the changes of its own revision.
+ */
+export function keyPartSteps(stage: Stage, part: readonly GuardedFile[], before: number): Step[] {
+  const records = new Set(part.map(({ key }) => progressRecordOf(key)));
+  const progress = Array.from(records, (key) => put(key, textToBytes(`${before}`)));
+  return [...sameBases(part), ...progress, ...part.map(changeKey), ...putNote(stage)];
+}
+
+/** The key that tells which part was written last. It lies among the values, and goes with them. */
+export const tokenKeyOf = (stage: Stage): string =>
+  valueKeyOf(stage, `${stage.name}/.quord-part-1/`);
+
+export const putToken = (stage: Stage, token: Uint8Array): Operation =>
+  put(tokenKeyOf(stage), token);
 
 /** The same step, but without a value that a policy could refuse. */
 export function withoutValue(step: Step): Step {
@@ -58,17 +75,17 @@ export function removeEndedValues(stage: Stage): Operation {
   return { requestTxn: { compare, success: [removeValues(stage)] } };
 }
 
-/** Removes each value that the stage has stored, and none that somebody has written since. */
-export function removeEachValue(stage: Stage): Operation[] {
-  return stage.changes.map(({ key }) => {
-    const value = exactly(valueKeyOf(stage, key));
-    const compare = [hasRevision(value.prefix, stage.valuesRevision)];
-    return { requestTxn: { compare, success: [remove(value)] } };
-  });
+/** Removes the staged value of a key, unless somebody has written it since all values were stored. */
+export function removeValue(stage: Stage, key: string): Operation {
+  const value = exactly(valueKeyOf(stage, key));
+  if (stage.parts?.kind === "storing") return remove(value);
+  const compare = [noPutsAfter(value, stage.valuesRevision)];
+  return { requestTxn: { compare, success: [remove(value)] } };
 }
 
+export const removeKey = (key: string): Operation => remove(exactly(key));
 export const removeValues = (stage: Stage): Operation => remove(valuesOf(stage, scopeOf(stage)));
-export const removeRecord = ({ name }: Stage): Operation => remove(exactly(recordKeyOf(name)));
+export const removeRecord = ({ name }: Stage): Operation => removeKey(recordKeyOf(name));
 export const putRecord = (stage: Stage): Operation =>
   put(recordKeyOf(stage.name), encodeStage(stage));
 
@@ -88,8 +105,14 @@ export function hasValue(key: string, value: Uint8Array): Init<api.Compare> {
   return { key: anyTextToBytes(key), target: VALUE, result: EQUAL, value };
 }
 
-const sameBases = ({ changes }: Stage): Step[] =>
+const sameBases = (changes: Stage["changes"]): Step[] =>
   changes.map(({ key, base }) => hasRevision(key, base));
+
+const changeKey = ({ key, staged }: GuardedFile): Operation =>
+  staged ? put(key, staged) : removeKey(key);
+
+const putNote = ({ name, note }: Stage): Operation[] =>
+  note === undefined ? [] : [put(noteKeyOf(name), encodeNote(note))];
 
 const exactly = (key: string): Selection => ({ prefix: key, isExact: true });
 

@@ -5,8 +5,9 @@
  * `renewals.ts` find out whether the machines are still there. `departures.ts` remembers the
  * machines that have left before they were current. `stage.ts` has the format and the rule of a
  * change that only some machines use. `overlay.ts` applies that rule for a machine, and
- * `open-stages.ts` finds such changes. `notes.ts` has the notes of finished ones, and `grants.ts`
- * the permissions for all of these keys.
+ * `open-stages.ts` finds such changes. `progress.ts` tells a machine that keys are changing in
+ * parts. `notes.ts` has the notes of finished changes, and `grants.ts` the permissions for all of
+ * these keys.
  */
 export { followRollout, type Rollout } from "./follow.ts";
 export { followedKeys } from "./followed-keys.ts";
@@ -22,6 +23,7 @@ export {
 export {
   failuresOf,
   filesOfStage,
+  type GuardedFile,
   ifOpen,
   type OpenStage,
   openStages,
@@ -30,6 +32,7 @@ export {
   type StagedFile,
 } from "./open-stages.ts";
 export { type Demand, type Overlay, overlayOf, type Under, valueSelections } from "./overlay.ts";
+export { halfWrittenFolders, progressSelections } from "./progress.ts";
 export { Renewals, SILENT } from "./renewals.ts";
 export {
   type Evidence,
@@ -46,6 +49,7 @@ export {
   changesIn,
   decodeStage,
   encodeStage,
+  filesAmong,
   foldersAround,
   type Pace,
   recordKeyOf,
@@ -55,6 +59,7 @@ export {
   type StagedChange,
   stageNameOf,
   STAGES_PREFIX,
+  subjectOfKey,
   valueKeyOf,
   VALUES_PREFIX,
   valuesOf,

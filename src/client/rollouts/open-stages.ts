@@ -1,4 +1,4 @@
-import { anyTextToBytes, bytesToAnyText } from "../../common/base/index.ts";
+import { anyTextToBytes, bytesToAnyText, isProgressRecord } from "../../common/base/index.ts";
 import { type api, prefixRange } from "../../wire/proto/index.ts";
 import { folderPrefix, ifForbidden, pipelined, type Read } from "../core/index.ts";
 import { rangeOfSelection, type Selection } from "../recipes/index.ts";
@@ -12,18 +12,24 @@ import {
   recordKeyOf,
   selectionOf,
   type Stage,
+  type StagedChange,
   stageNameOf,
   STAGES_PREFIX,
   valueKeyOf,
   valuesOf,
 } from "./stage.ts";
 
-/** A stage of which at least one changed key had its base revision at `revision`. */
+/** A stage that was half written at `revision`, or of which a changed key had its base revision. */
 export interface OpenStage {
   readonly stage: Stage;
   readonly revision: number;
   /** The changed keys that somebody else has written since. With any, it can only be aborted. */
   readonly overtaken: readonly string[];
+  /**
+   * Whether the stage has written parts, and its progress records exist. It can then only be
+   * finished, and no key counts as overtaken.
+   */
+  readonly isHalfWritten?: boolean | undefined;
 }
 
 export interface OpenStages {
@@ -67,10 +73,17 @@ export async function ifOpen(
 ): Promise<OpenStage | undefined> {
   const names: Read = (request) => read({ ...request, keysOnly: true });
   const present = await pairsByKey(names, scopeOf(stage), revision);
+  const before = stage.parts?.kind === "confirmed" ? stage.parts.before : Infinity;
+  const isHalfWritten = present
+    .entries()
+    .some(([key, { modRevision }]) => modRevision > before && isProgressRecord(key));
+  if (isHalfWritten) return { stage, revision, overtaken: [], isHalfWritten };
   const overtaken = stage.changes
     .filter(({ key, base }) => (present.get(key)?.modRevision ?? 0) !== base)
     .map(({ key }) => key);
-  return overtaken.length < stage.changes.length ? { stage, revision, overtaken } : undefined;
+  // Only a stage's own revision tells its values from a later stage's, and one that stores has none.
+  const isOpen = overtaken.length < stage.changes.length || stage.parts?.kind === "storing";
+  return isOpen ? { stage, revision, overtaken } : undefined;
 }
 
 /** Like `ifOpen`, for a caller who may read only the key or folder `name` within the stage's. */
@@ -110,11 +123,14 @@ export interface StagedFile {
   readonly staged: Uint8Array | undefined;
 }
 
+/** With the `modRevision` of `present` as its `base`, which a write of the key can require. */
+export type GuardedFile = StagedFile & StagedChange;
+
 /** Needs the right to read the keys and their staged values. Rejects as `read` does. */
 export async function filesOfStage(
   read: Read,
   { stage, revision }: Pick<OpenStage, "stage" | "revision">,
-): Promise<StagedFile[]> {
+): Promise<GuardedFile[]> {
   const keys = await pairsByKey(read, scopeOf(stage), revision);
   const values = await pairsByKey(read, valuesOf(stage, scopeOf(stage)), revision);
   return stage.changes.map(({ key, isDelete }) => {
@@ -123,15 +139,17 @@ export async function filesOfStage(
     return {
       key,
       isDelete,
+      base: keys.get(key)?.modRevision ?? 0,
       present: keys.get(key)?.value,
       staged: isStaged ? pair.value : undefined,
     };
   });
 }
 
-/** A selection with all changed keys of a stage. */
-export function scopeOf({ name, changes }: Stage): Selection {
-  return changes.length === 1 ? { prefix: changes[0]!.key, isExact: true } : selectionOf(name);
+/** A selection with all changed keys of a stage, and with its progress records. */
+export function scopeOf({ name, changes, parts }: Stage): Selection {
+  const isOneKey = changes.length === 1 && parts === undefined;
+  return isOneKey ? { prefix: changes[0]!.key, isExact: true } : selectionOf(name);
 }
 
 /** The revision 0 is the present one. Rejects as `read` does. */

@@ -3,7 +3,7 @@
  * Nothing here reads from the cluster: the caller has a copy of the keys and of their
  * `recordSelections`, all at one revision, and adds the `valueSelections` to it.
  */
-import { anyTextToBytes, bytesToKey, quoteText } from "../../common/base/index.ts";
+import { anyTextToBytes, bytesToKey, isFileRecord, quoteText } from "../../common/base/index.ts";
 import type { CopiedPair, Selection } from "../recipes/index.ts";
 import {
   type Assignment,
@@ -41,6 +41,8 @@ export interface Overlay {
    * oldest one that the machine uses counts.
    */
   demandOn(selections: readonly Selection[]): Demand | undefined;
+  /** The names of the stages whose values are laid over the keys. */
+  readonly stagedNames: readonly string[];
 }
 
 /** A stage that asks something of the machine, with the changes that the machine follows. */
@@ -78,6 +80,7 @@ export function overlayOf(under: Under, followed: readonly Selection[], machine:
     }
   }
   return {
+    stagedNames: used.map(({ stage }) => stage.name),
     under(selection) {
       const kept = under(selection).filter(({ name }) => !laid.has(name));
       const keys = new Set(used.flatMap((one) => changesIn(one, [selection])).map((it) => it.key));
@@ -89,10 +92,13 @@ export function overlayOf(under: Under, followed: readonly Selection[], machine:
       const { stage, kind } = found;
       const demand = { assignment: { stage: stage.id, kind }, holdMs: stage.pace.holdMs };
       if (kind === "staged") return { ...demand, ask: stage.ask, problem };
-      return { ...demand, addsKeys: changesIn(found, selections).some(({ base }) => base === 0) };
+      const addsKeys = changesIn(found, selections).some(isNewKey);
+      return { ...demand, addsKeys };
     },
   };
 }
+
+const isNewKey = ({ key, base }: StagedChange): boolean => base === 0 && !isFileRecord(key);
 
 /** The oldest stage comes first. */
 function assignedTo(under: Under, followed: readonly Selection[], machine: string): Assigned[] {
@@ -115,7 +121,7 @@ function assignedTo(under: Under, followed: readonly Selection[], machine: strin
 /** A record with the names of a large fleet is needed for each file, and decoded once. */
 const decoded = new WeakMap<CopiedPair, Stage | undefined>();
 
-function stageOf(record: CopiedPair): Stage | undefined {
+export function stageOf(record: CopiedPair): Stage | undefined {
   const name = stageNameOf(record.name);
   if (name !== undefined && !decoded.has(record))
     decoded.set(record, decodeStage(name, { ...record, value: anyTextToBytes(record.value) }));

@@ -28,10 +28,10 @@ test("a report of version 1 has the bytes of the manual", () => {
   const files = [{ name: "/etc/a", keys, failure: "check: exit status 1" }];
   const value = textToBytes(
     '{"Version":1,"Files":[{"Name":"/etc/a","Keys":[{"Key":"a.yaml","Revision":45,"Count":1},' +
-      '{"Prefix":"b/"}],"Failure":"check: exit status 1"}]}',
+      '{"Prefix":"b/"}],"Failure":"check: exit status 1"}],"Parts":true}',
   );
   assert.deepEqual(encodeReport(files), value);
-  assert.deepEqual(decodeReport(value), files);
+  assert.deepEqual(decodeReport(value), [{ ...files[0], knowsParts: true }]);
 });
 
 test("a report of another version has failed, and other values are no reports", () => {
@@ -51,10 +51,10 @@ test("a report says whether a file takes stages, which assignment it answers, an
     const files = [{ ...file, takesStages: true, assignment: { stage: "s1", kind }, since: 1000 }];
     const value = textToBytes(
       `{"Version":1,"Files":[{"Name":"f","Keys":[{"Key":"a"}],"Stages":true,"StageVersion":2,` +
-        `"${field}":"s1","Since":"1970-01-01T00:00:01.000Z"}]}`,
+        `"${field}":"s1","Since":"1970-01-01T00:00:01.000Z"}],"Parts":true}`,
     );
     assert.deepEqual(encodeReport(files), value);
-    assert.deepEqual(decodeReport(value), files);
+    assert.deepEqual(decodeReport(value), [{ ...files[0], knowsParts: true }]);
   }
 });
 
@@ -64,10 +64,10 @@ test("a program that has used the names of those fields for something else still
   assert.deepEqual(decodeReport(value), [{ name: "f", keys: [], failure: undefined }]);
 });
 
-test("evidence is read back, and a file of an agent without stages of version 2 is outdated", () => {
+test("evidence is read back, and only a report that says so knows parts", () => {
   const evidence = { heldMs: 10_000, answer: "a1" };
   const files = [{ name: "f", keys: [], failure: undefined, takesStages: true, evidence }];
-  assert.deepEqual(decodeReport(encodeReport(files)), files);
+  assert.deepEqual(decodeReport(encodeReport(files)), [{ ...files[0], knowsParts: true }]);
   const old = textToBytes('{"Version":1,"Files":[{"Name":"f","Keys":[],"Stages":true}]}');
-  assert.equal(decodeReport(old)![0]!.isOutdated, true);
+  assert.equal(decodeReport(old)![0]!.knowsParts, undefined);
 });

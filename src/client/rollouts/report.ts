@@ -2,7 +2,7 @@
 import { bytesToText, quoteText, textToBytes } from "../../common/base/index.ts";
 import type { api } from "../../wire/proto/index.ts";
 import { overlap, type Selection } from "../recipes/index.ts";
-import { type Assignment, STAGE_VERSION } from "./stage.ts";
+import type { Assignment } from "./stage.ts";
 
 export const REPORTS: Selection = { prefix: "rollout-reports/" };
 const VERSION = 1;
@@ -49,8 +49,11 @@ export interface FileReport {
   readonly evidence?: Evidence | undefined;
   /** Only with a staged assignment: the machine has no earlier files to go back to. */
   readonly isFirst?: boolean | undefined;
-  /** Only in a decoded report: the file takes stages, but not those of the present version. */
-  readonly isOutdated?: boolean | undefined;
+  /**
+   * Only in a decoded report: the reporter keeps its files while it sees a progress record, and
+   * reads stages of version 3. `encodeReport` says so for each reporter of this program.
+   */
+  readonly knowsParts?: boolean | undefined;
   /** When the rest last changed, in milliseconds since 1970 by the machine's clock. */
   readonly since?: number | undefined;
 }
@@ -94,7 +97,8 @@ export function encodeReport(files: readonly FileReport[]): Uint8Array {
       })),
       Failure: failure,
       Stages: takesStages,
-      StageVersion: takesStages === undefined ? undefined : STAGE_VERSION,
+      // quordctl 2.0.0 deploys only to machines that say this.
+      StageVersion: takesStages === undefined ? undefined : 2,
       Staged: assignment?.kind === "staged" ? assignment.stage : undefined,
       Returned: assignment?.kind === "returned" ? assignment.stage : undefined,
       HeldMs: evidence?.heldMs,
@@ -103,7 +107,7 @@ export function encodeReport(files: readonly FileReport[]): Uint8Array {
       Since: more.since && new Date(more.since).toISOString(),
     }),
   );
-  return textToBytes(JSON.stringify({ Version: VERSION, Files }));
+  return textToBytes(JSON.stringify({ Version: VERSION, Files, Parts: true }));
 }
 
 /**
@@ -112,10 +116,10 @@ export function encodeReport(files: readonly FileReport[]): Uint8Array {
  */
 export function decodeReport(value: Uint8Array): FileReport[] | undefined {
   try {
-    const { Version, Files } = JSON.parse(bytesToText(value));
+    const { Version, Files, Parts } = JSON.parse(bytesToText(value));
     const unknown = Version === VERSION ? undefined : `the report is not of version ${VERSION}`;
     return Files.map(({ Name, Keys, Failure, ...more }: Fields) =>
-      Object.assign(decodeOptional(more), {
+      Object.assign(decodeOptional(more), Parts === true && { knowsParts: true }, {
         name: text(Name),
         keys: (Keys as Fields[]).map(decodeKeys),
         failure: unknown ?? (Failure ? text(Failure) : undefined),
@@ -130,12 +134,11 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Programs may have used these names before quord did, so a value of another type is ignored. */
 function decodeOptional(fields: Fields): Partial<FileReport> {
-  const { Stages, StageVersion, Staged, Returned, HeldMs, Answer, First, Since } = fields;
+  const { Stages, Staged, Returned, HeldMs, Answer, First, Since } = fields;
   const answer = typeof Answer === "string" && { answer: Answer };
   const since = typeof Since === "string" ? Date.parse(Since) : Number.NaN;
   return {
     ...(typeof Stages === "boolean" && { takesStages: Stages }),
-    ...(typeof Stages === "boolean" && StageVersion !== STAGE_VERSION && { isOutdated: true }),
     ...(typeof HeldMs === "number" && { evidence: { heldMs: HeldMs, ...answer } }),
     ...(typeof Returned === "string" && { assignment: { stage: Returned, kind: "returned" } }),
     ...(typeof Staged === "string" && { assignment: { stage: Staged, kind: "staged" } }),

@@ -57,9 +57,26 @@ test("a record of version 1 puts its key, and is written back as it was", () => 
   assert.deepEqual(encodeStage(stage), textToBytes(record));
 });
 
+test("a record of version 3 says how far its parts have come, and packs its changes", () => {
+  const states = [
+    { valuesRevision: 0, parts: { kind: "storing" } },
+    { valuesRevision: 50, parts: { kind: "stored" } },
+    { valuesRevision: 50, parts: { kind: "confirmed", before: 55 } },
+  ] as const;
+  for (const state of states)
+    assert.deepEqual(decode(encodeStage({ ...STAGE, ...state })), { ...STAGE, ...state });
+  const changes = Array.from({ length: 20_000 }, (_, at) => ({
+    key: `shop/dashboards/team-${at % 97}/board-${at}.json`,
+    base: 6_000_000_000_000 + (at % 50),
+    isDelete: false,
+  }));
+  assert.ok(encodeStage({ ...STAGE, ...states[1], changes }).length < 300_000);
+});
+
 test("a record of another version or name, or with a wrong field, is none", () => {
   const edits = [
     ['"Version":2', '"Version":3'],
+    ['"Version":2', '"Version":4'],
     ['"Name":"shop/"', '"Name":"shop/a"'],
     ['"Key":"shop/a"', '"Key":"secrets/a"'],
     ['"Key":"shop/a"', '"Key":"shop/b"'],

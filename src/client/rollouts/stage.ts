@@ -7,15 +7,18 @@
  *
  * So a stage needs no lease and no timer. Its record changes with each batch, and all machines
  * watch it. The record has no value and no hash of one. The values are written once, under another
- * prefix, and only the named machines read them.
+ * prefix, and only the named machines read them. `deploys/parts.ts` has the rule for a change that
+ * does not fit into one transaction.
  */
 import { createHash } from "node:crypto";
-import { bytesToText, textToBytes } from "../../common/base/index.ts";
+import { deflateSync, inflateSync } from "node:zlib";
+import { bytesToText, isFileRecord, textToBytes } from "../../common/base/index.ts";
 import { covers, type Selection } from "../recipes/index.ts";
 
 export const STAGES_PREFIX = "rollout-stages/";
 export const VALUES_PREFIX = "rollout-values/";
-export const STAGE_VERSION = 2;
+/** Of the unpacked changes in a record of version 3. A record with more counts as none. */
+const CHANGES_BYTES_MAX = 64 * 2 ** 20;
 
 /** How fast a change goes to the machines. */
 export interface Pace {
@@ -35,6 +38,15 @@ export interface StagedChange {
   readonly isDelete: boolean;
 }
 
+/** How far a stage has come whose change takes several transactions. */
+export type Parts =
+  /** Some values may be missing, and no machine is named. */
+  | { readonly kind: "storing" }
+  /** All values are stored, and the machines try them. */
+  | { readonly kind: "stored" }
+  /** The machines have confirmed the values. No part was written up to the revision `before`. */
+  | { readonly kind: "confirmed"; readonly before: number };
+
 /** The record of a stage. */
 export interface Stage {
   /** A key, or the prefix of a folder, which ends in a slash. It has all keys of `changes`. */
@@ -44,9 +56,11 @@ export interface Stage {
   readonly changes: readonly StagedChange[];
   /**
    * The `modRevision` of the staged values. One with another revision was written by somebody else.
-   * It is 0 until the stage is stored.
+   * It is 0 until the values are stored. With `parts`, it is the revision of the last part.
    */
   readonly valuesRevision: number;
+  /** Only in a stage of version 3. */
+  readonly parts?: Parts | undefined;
   /**
    * Only in a stage of version 1, which puts one key and keeps its value beside the record: the
    * hash of that value, in hexadecimal. Such a stage keeps its version, so all agents can read it.
@@ -124,6 +138,7 @@ export const valueKeyOf = (stage: Stage, key: string): string =>
 
 /** Whether a stored value is still the one that was staged. Calls `bytes` only for version 1. */
 export function isIntact(stage: Stage, modRevision: number, bytes: () => Uint8Array): boolean {
+  if (stage.parts !== undefined) return modRevision <= stage.valuesRevision;
   if (stage.sha256 === undefined) return modRevision === stage.valuesRevision;
   return createHash("sha256").update(bytes()).digest("hex") === stage.sha256;
 }
@@ -136,6 +151,19 @@ export function changesIn(
   return changes.filter(({ key }) =>
     selections.some((one) => covers(one, { prefix: key, isExact: true })),
   );
+}
+
+/**
+ * The files that these keys change, each once. A file record stands for its file, and a folder
+ * marker or a folder's record for none.
+ */
+export function filesAmong(keys: readonly string[]): string[] {
+  return [...new Set(keys.map(subjectOfKey))].filter((key) => !key.endsWith("/"));
+}
+
+/** The key that a file record is about; any other key itself. */
+export function subjectOfKey(key: string): string {
+  return isFileRecord(key) ? key.slice(0, key.lastIndexOf("/.quord-")) : key;
 }
 
 export function encodeStage(stage: Stage): Uint8Array {
@@ -155,20 +183,35 @@ export function encodeStage(stage: Stage): Uint8Array {
   return textToBytes(JSON.stringify(fields));
 }
 
-function encodeChanges({ name, id, changes, valuesRevision, sha256 }: Stage): object {
+function encodeChanges({ name, id, changes, valuesRevision, sha256, parts }: Stage): object {
   if (sha256 !== undefined) return { Version: 1, Id: id, Base: changes[0]!.base, Sha256: sha256 };
-  return {
-    Version: STAGE_VERSION,
-    Id: id,
-    Name: name,
-    Changes: changes.map((it) => ({
-      Key: it.key,
-      Base: it.base,
-      Delete: it.isDelete || undefined,
-    })),
-    // The first record is written together with the values, so it cannot know their revision.
-    Values: valuesRevision || undefined,
-  };
+  // The first record comes before the values, or with them, so it cannot know their revision.
+  const Values = valuesRevision || undefined;
+  if (parts === undefined)
+    return { Version: 2, Id: id, Name: name, Changes: changes.map(encodeChange), Values };
+  const Changes = packedChanges.getOrInsertComputed(changes, pack);
+  const Before = parts.kind === "confirmed" ? parts.before : undefined;
+  return { Version: 3, Id: id, Name: name, Changes, Values, Before };
+}
+
+function encodeChange({ key, base, isDelete }: StagedChange): object {
+  return { Key: key, Base: base, Delete: isDelete || undefined };
+}
+
+/** Each write of a record has the same changes. */
+const packedChanges = new WeakMap<Stage["changes"], string>();
+
+/**
+ * Deflates the list, since each write of a record must fit into one request. The list cannot lie in
+ * further keys: a machine that follows a subfolder may read only the record itself.
+ */
+function pack(changes: Stage["changes"]): string {
+  return deflateSync(JSON.stringify(changes.map(encodeChange))).toString("base64");
+}
+
+function unpack(packed: string): unknown {
+  const options = { maxOutputLength: CHANGES_BYTES_MAX };
+  return JSON.parse(bytesToText(inflateSync(Buffer.from(packed, "base64"), options)));
 }
 
 /**
@@ -206,14 +249,16 @@ function decodeChanges(
   name: string,
   fields: Fields,
   modRevision: number,
-): Pick<Stage, "changes" | "valuesRevision" | "sha256"> {
+): Pick<Stage, "changes" | "valuesRevision" | "sha256" | "parts"> {
   if (fields["Version"] === 1) {
     const changes = [{ key: name, base: number(fields["Base"], 1), isDelete: false }];
     return { changes, valuesRevision: 0, sha256: text(fields["Sha256"]) };
   }
-  const { Version, Name, Changes, Values = modRevision } = fields;
-  if (Version !== STAGE_VERSION || Name !== name) throw new TypeError("expected another record");
-  const changes = (Changes as Fields[]).map(({ Key, Base, Delete }) => ({
+  const { Version, Name, Changes, Values, Before } = fields;
+  const isKnown = Version === 2 || Version === 3;
+  if (!isKnown || Name !== name) throw new TypeError("expected another record");
+  const listed = Version === 2 ? Changes : unpack(text(Changes));
+  const changes = (listed as Fields[]).map(({ Key, Base, Delete }) => ({
     key: text(Key),
     base: number(Base),
     isDelete: Delete === true,
@@ -221,7 +266,11 @@ function decodeChanges(
   // Permissions go by the name, so a stage must not reach beyond it.
   const own = new Set(changesIn({ changes }, [selectionOf(name)]).map(({ key }) => key));
   if (own.size === 0 || own.size < changes.length) throw new TypeError("expected other keys");
-  return { changes, valuesRevision: number(Values, 1) };
+  if (Version === 2) return { changes, valuesRevision: number(Values ?? modRevision, 1) };
+  if (Values === undefined) return { changes, valuesRevision: 0, parts: { kind: "storing" } };
+  const parts: Parts =
+    Before === undefined ? { kind: "stored" } : { kind: "confirmed", before: number(Before) };
+  return { changes, valuesRevision: number(Values, 1), parts };
 }
 
 function text(field: unknown): string {

@@ -58,6 +58,10 @@ export class Display {
         this.begin("Rollout");
         return this.line(`${keyHas} the ${file}, at revision ${event.revision}.`);
       }
+      case "storing":
+        return this.#showParts("Storing the files in parts");
+      case "writing":
+        return this.#showParts("Changing the keys in parts");
       case "overtaken":
         return this.line(`  somebody has written: ${namesOf(event.keys)}`);
       case "waiting":
@@ -95,6 +99,12 @@ export class Display {
 
   #waited(): string {
     return readableTime(performance.now() - this.#stepAt);
+  }
+
+  #showParts(step: string): void {
+    this.begin(step);
+    this.#status = () => this.#waited();
+    this.line(`${step}.`);
   }
 
   #showWaiting({ machines }: Waiting): void {

@@ -1,10 +1,26 @@
 /** What `deploy` says at its end: after an outcome, or when it has stopped before one. */
 import { quoteText } from "../../../common/base/index.ts";
 import type { Advice } from "../../../common/command-line/index.ts";
-import type { Outcome, Plan, Problem, StageEnded } from "../../../client/deploys/index.ts";
+import type {
+  Commit,
+  DeployEvent,
+  Outcome,
+  Plan,
+  Problem,
+  StageEnded,
+} from "../../../client/deploys/index.ts";
+import { filesAmong } from "../../../client/rollouts/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { undoLine } from "../rollback/undo-line.ts";
-import { commandLine, counted, namesOf, problemLines, stageWays, wordsFor } from "./messages.ts";
+import {
+  commandLine,
+  counted,
+  halfWrittenWays,
+  namesOf,
+  problemLines,
+  stageWays,
+  wordsFor,
+} from "./messages.ts";
 import { notCurrent, rolloutJson } from "./rollout-view.ts";
 
 export interface Ending {
@@ -18,7 +34,26 @@ export interface Ending {
 /** How far a command has come. `confirming` waits for a file that the key had before. */
 export type Phase =
   | { readonly kind: "planning" | "staging" | "undoing" | "committing" | "confirming" }
-  | { readonly kind: "committed"; readonly revision: number };
+  /** The values are stored, or the keys change, in parts. */
+  | { readonly kind: "storing" | "writing" }
+  | ({ readonly kind: "committed" } & Commit);
+
+/** The phase that an event begins; undefined if the phase goes on. */
+export function phaseAfter(event: DeployEvent): Phase | undefined {
+  switch (event.kind) {
+    case "batch":
+      return { kind: "staging" };
+    case "failed":
+    case "overtaken":
+      return { kind: "undoing" };
+    case "storing":
+    case "writing":
+    case "committed":
+      return event;
+    default:
+      return undefined;
+  }
+}
 
 const NOTHING_BEFORE =
   "All staged keys were new. A machine that had no file before has none again, so its program " +
@@ -30,6 +65,7 @@ type Of<Kind> = Extract<Outcome, { kind: Kind }>;
 export function endingOf(ctl: Ctl, key: string, outcome: Outcome, plan?: Plan): Ending {
   if (outcome.kind === "undone") return undoneEnding(ctl, key, outcome, plan);
   if (outcome.kind === "halted") return haltedEnding(ctl, key, outcome);
+  if (outcome.kind === "abandoned") return abandonedEnding(ctl, key);
   if (outcome.kind === "committed") return committedEnding(ctl, key, outcome, plan!);
   const { machines } = outcome;
   const what = `The change is staged on ${namesOf(machines)}. ${wordsFor(key).keyHas} not changed.`;
@@ -38,20 +74,22 @@ export function endingOf(ctl: Ctl, key: string, outcome: Outcome, plan?: Plan): 
 }
 
 function committedEnding(ctl: Ctl, key: string, outcome: Of<"committed">, plan: Plan): Ending {
-  const { revision, rollout } = outcome;
+  const { revision, before, rollout } = outcome;
   const { isComplete: isSuccess, machines, rows } = rollout;
   const failures = rows
     .filter(({ state }) => state !== "current")
     .map(({ machine, reason }) => ({ machine, reason }));
   const result = isSuccess ? "deployed" : "incomplete";
-  const json = { result, revision, failures, ...rolloutJson(rollout) };
+  const json = { result, revision, before, failures, ...rolloutJson(rollout) };
   if (isSuccess) {
     const what = plan.isUnchanged ? "Nothing to do" : "Deployed";
     const current = `${counted(machines, "machine is", "machines are")} current`;
     return { json, isSuccess, advice: [`${what}: ${current}, at revision ${revision}.`] };
   }
   const problem = notCurrent(rollout) ?? `only ${machines} of ${counted(plan.reporting)} report`;
-  const phase: Phase = plan.isUnchanged ? { kind: "confirming" } : { kind: "committed", revision };
+  const phase: Phase = plan.isUnchanged
+    ? { kind: "confirming" }
+    : { kind: "committed", revision, before };
   return { json, isSuccess, advice: [problem, ...stateLines(ctl, key, phase)] };
 }
 
@@ -61,7 +99,7 @@ function undoneEnding(ctl: Ctl, key: string, outcome: Of<"undone">, plan?: Plan)
   const json = { result: isAbort ? "aborted" : "undone", failures, overtaken, notBack };
   const { keyHas, itsFile } = wordsFor(key);
   const state = overtaken ? "This command has changed no key" : `${keyHas} not changed`;
-  const isFirst = plan?.files.every(({ present }) => present === undefined);
+  const isFirst = plan && hasOnlyNewFiles(plan);
   const earlier = isFirst ? "what they had before" : itsFile;
   const areBack = `${state}, and all machines are back on ${earlier}.`;
   if (isAbort && notBack.length === 0) {
@@ -84,6 +122,21 @@ function undoneEnding(ctl: Ctl, key: string, outcome: Of<"undone">, plan?: Plan)
           commandLine(ctl, "rollout", [key]),
         ];
   return { json, isSuccess: false, advice: [what, ...others, ...lines] };
+}
+
+/** A new record of an existing file, such as that it is executable, makes no new file. */
+function hasOnlyNewFiles({ files }: Plan): boolean {
+  const added = new Set(files.filter(({ present }) => !present).map(({ key }) => key));
+  return filesAmong(files.map(({ key }) => key)).every((key) => added.has(key));
+}
+
+function abandonedEnding(ctl: Ctl, key: string): Ending {
+  const advice: Advice = [
+    "the stage is removed, but the keys are a mix of two versions",
+    "The agents keep their files until you deploy a whole version:",
+    commandLine(ctl, "deploy", [key, "FOLDER"], "--prune", "--in-parts"),
+  ];
+  return { json: { result: "abandoned" }, isSuccess: false, advice };
 }
 
 function haltedEnding(ctl: Ctl, key: string, { failures, broken, staged }: Of<"halted">): Ending {
@@ -128,7 +181,6 @@ function failedAlikeLines({ failures, notBack }: Of<"undone">, plan?: Plan): str
 export function stateLines(ctl: Ctl, key: string, phase: Phase): [string, ...string[]] {
   const rollout = ["To see what the machines have:", commandLine(ctl, "rollout", [key])];
   const { keyHas, file } = wordsFor(key);
-  const isFolder = key.endsWith("/");
   switch (phase.kind) {
     case "planning":
       return ["This command has changed nothing."];
@@ -150,15 +202,34 @@ export function stateLines(ctl: Ctl, key: string, phase: Phase): [string, ...str
         "If the stage is still open:",
         ...stageWays(ctl, key).slice(1),
       ];
+    case "storing":
+      return [
+        "No key and no machine has changed. Run this command again, or remove the stage:",
+        commandLine(ctl, "deploy", [key], "--abort"),
+      ];
+    case "writing":
+      return ["Only some of the keys may have changed.", ...halfWrittenWays(ctl, key)];
     case "committed":
       return [
-        `${isFolder ? "The keys HAVE" : "The key HAS"} changed, at revision ${phase.revision}.`,
+        `${key.endsWith("/") ? "The keys HAVE" : "The key HAS"} changed, at revision ${phase.revision}.`,
         ...rollout,
-        `To give the machines the previous ${file} in batches, or at once:`,
-        commandLine(ctl, "deploy", [key], `--to ${phase.revision - 1}`),
-        `$ ${undoLine(ctl, [key], { prefix: isFolder, "from-key": false }, phase.revision)}`,
+        ...waysBack(ctl, key, phase),
       ];
   }
+}
+
+/** A rollback in parts would give the machines a mix, so a change in parts has only one way back. */
+function waysBack(ctl: Ctl, key: string, { revision, before }: Commit): string[] {
+  const { file } = wordsFor(key);
+  if (before !== undefined) {
+    const line = commandLine(ctl, "deploy", [key], `--to ${before}`, "--in-parts");
+    return [`To give the machines the previous ${file}:`, line];
+  }
+  return [
+    `To give the machines the previous ${file} in batches, or at once:`,
+    commandLine(ctl, "deploy", [key], `--to ${revision - 1}`),
+    `$ ${undoLine(ctl, [key], { prefix: key.endsWith("/"), "from-key": false }, revision)}`,
+  ];
 }
 
 /** After a delete, there is no stage left by which machines could confirm that they are back. */
@@ -176,6 +247,14 @@ export function deletedAdvice(ctl: Ctl, key: string): Advice {
 export function endedAdvice(ctl: Ctl, key: string, { changed }: StageEnded, phase: Phase): Advice {
   const name = quoteText(key);
   const rollout = commandLine(ctl, "rollout", [key]);
+  if (changed === "part") {
+    return [
+      `only some keys of ${name} have changed, and this command has stopped`,
+      "Somebody else has written one of them, or the cluster was restored. The plan of --continue " +
+        "shows what it would overwrite.",
+      ...halfWrittenWays(ctl, key),
+    ];
+  }
   if (changed === "stage") {
     return [
       `the stage of ${name} was changed meanwhile, so this command has stopped`,
@@ -184,7 +263,7 @@ export function endedAdvice(ctl: Ctl, key: string, { changed }: StageEnded, phas
       rollout,
     ];
   }
-  const hadStage = ["staging", "undoing", "committing"].includes(phase.kind);
+  const hadStage = ["staging", "undoing", "committing", "writing"].includes(phase.kind);
   return [
     hadStage
       ? `a write of ${name} has ended the stage`

@@ -66,6 +66,16 @@ export function stageWays(ctl: Ctl, name: string, { isUndoing = false } = {}): s
   ];
 }
 
+/** How to get rid of a stage that has changed only some of its keys. */
+export function halfWrittenWays(ctl: Ctl, name: string): string[] {
+  return [
+    "The agents keep their files meanwhile. To write the remaining keys:",
+    commandLine(ctl, "deploy", [name], "--continue"),
+    "Or give the stage up, and then deploy any version of the folder with --prune:",
+    commandLine(ctl, "deploy", [name], "--abort", "--force"),
+  ];
+}
+
 /** The words for one key and its file, or for a folder. */
 export function wordsFor(name: string): Readonly<Record<"keyHas" | "itsFile" | "file", string>> {
   return name.endsWith("/")

@@ -13,7 +13,7 @@ import {
   selectionOf,
 } from "../../../client/rollouts/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { commandLine, namesOf, oneLine } from "./messages.ts";
+import { commandLine, halfWrittenWays, namesOf, oneLine } from "./messages.ts";
 import { grantLine } from "./permissions.ts";
 import { TURN_STAGES_ON } from "./plan-view.ts";
 import { stageSentences, waysOutOf } from "./stage-view.ts";
@@ -61,6 +61,32 @@ export async function refusalAdvice(
         `nothing was deployed: ${oneLine(refusal.reason)}`,
         "The last transaction also deletes the stage, and one staged value for each changed file.",
       ];
+    case "needsParts":
+      return [
+        "nothing was deployed: the change is too large for one transaction; add --in-parts",
+        "The keys then change in several transactions, and each agent keeps its files until the last:",
+        deployLine(ctl, { ...task, request: { ...task.request, inParts: true } }),
+        `The limit: ${oneLine(refusal.reason)}`,
+      ];
+    case "tooLarge":
+      return tooLargeAdvice(refusal.key);
+    case "mixedFiles":
+      return [
+        `at that point, a deployment in parts had changed only some keys of ${name}`,
+        "Choose the revision at which that deployment has ended, or the state before it:",
+        commandLine(ctl, "deploy", [key], `--to ${refusal.before ?? "REVISION"}`, "--in-parts"),
+      ];
+    case "halfStored":
+      return [
+        `the stage of ${name} does not have all its files, and no machine has got any`,
+        "Unless its command still runs, run that command again with its folder, or remove the stage:",
+        abort,
+      ];
+    case "halfWritten":
+      return [
+        `a deployment in parts has changed only some keys of ${name}, and must be finished first`,
+        ...halfWrittenWays(ctl, key),
+      ];
     case "tooFew":
       return [
         `machines that take stages of ${name}: ${refusal.count}, --min: ${refusal.min}`,
@@ -96,6 +122,19 @@ export async function refusalAdvice(
     default:
       return machinesAdvice(ctl, read, task, refusal);
   }
+}
+
+function tooLargeAdvice(key: string | undefined): Advice {
+  const limits = "--max-request-bytes of the servers, and of this command.";
+  if (key !== undefined)
+    return [
+      `nothing was deployed: ${quoteText(key)} is too large for one request`,
+      `Raise ${limits}`,
+    ];
+  return [
+    "nothing was deployed: the list of the changed keys is too large for one request",
+    `Deploy the subfolders one by one, or raise ${limits}`,
+  ];
 }
 
 const hasFiles = ({ path, to }: Task): boolean => path !== undefined || to !== undefined;
@@ -169,10 +208,11 @@ async function machinesAdvice(
         "Or leave them out. They then get the file when the key changes:",
         skipLine(ctl, task, machines),
       ];
-    case "outdated":
+    case "knowNoParts":
       return [
-        `the agents of these machines are too old to show that they are healthy: ${names}`,
-        "Upgrade them, or leave them out. They then get the file when the key changes:",
+        `these machines are too old for a change in parts: ${names}`,
+        "Upgrade quord on them. Or leave them out, if they may have old and new files together " +
+          "while the keys change:",
         skipLine(ctl, task, machines),
       ];
     case "takeNoStages":
@@ -207,6 +247,7 @@ function deployLine(ctl: Ctl, task: Task): string {
     !hasFiles(task) && "--continue",
     to !== undefined && `--to ${shellWord(to.text)}`,
     request.prunes === true && to === undefined && "--prune",
+    request.inParts === true && "--in-parts",
     note !== undefined && `--note ${oneLine(shellWord(note))}`,
     min !== undefined && `--min ${min}`,
     pace.batch !== undefined && `--batch ${pace.batch}`,

@@ -19,6 +19,8 @@ const CALL_MS = 15_000;
 
 export const STAGE_GONE =
   "this stage has ended, or you may not read it: look at the key's page again";
+const HALF_WRITTEN =
+  "this stage has changed some of its keys: finish it with quordctl deploy PREFIX --continue";
 const TOO_MANY = "too many aborts are running: wait for one, or use quordctl deploy KEY --abort";
 
 interface Abort extends OpenStage {
@@ -105,6 +107,8 @@ export class Aborts {
       this.#remember(abort, endingOf(await deployment.abort(undefined, id)));
       begin();
     } catch (error) {
+      if (error instanceof Refused && error.refusal.kind === "halfWritten")
+        return begun.reject(new Problem(409, HALF_WRITTEN));
       const isGone = error instanceof Refused || error instanceof StageEnded;
       if (!hasBegun) return begun.reject(isGone ? new Problem(409, STAGE_GONE) : error);
       this.#remember(abort, { notBack: [], notBackCount: 0, error: this.#causeOf(error, client) });
