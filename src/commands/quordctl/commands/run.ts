@@ -1,5 +1,10 @@
 import { hostname } from "node:os";
-import { bytesToAnyText, bytesToKey, quoteBytes } from "../../../common/base/index.ts";
+import {
+  bytesToAnyText,
+  bytesToKey,
+  isProgressRecord,
+  quoteBytes,
+} from "../../../common/base/index.ts";
 import {
   boolFlag,
   durationFlag,
@@ -143,7 +148,8 @@ function reportOf(given: string, name: string, prefixes: readonly string[]): Rep
 /**
  * Reads all folders at one revision. `unused` lists the folders that set no variable, and
  * `respelled` the keys whose variable name may surprise the user. `problems` says what the program
- * would misread. Throws `Exit` if a read fails, a key is invalid, or no variable is set at all.
+ * would misread. Throws `Exit` if a read fails, a key is invalid, the keys are changing in parts, or
+ * no variable is set at all.
  */
 async function readVariables(
   read: Read,
@@ -166,6 +172,10 @@ async function readVariables(
   for (const folder of folders) {
     const listing = await list(read, prefixRange(folder), revision);
     revision = listing.revision;
+    if (listing.pairs.some(({ key }) => isProgressRecord(bytesToKey(key)))) {
+      const what = `a deployment in parts has changed only some keys under ${quoteBytes(folder)}`;
+      throw new Exit(EXIT.error, `${what}: wait for it, or finish it with deploy --continue`);
+    }
     states.push(stateOf({ prefix: bytesToAnyText(folder) }, listing.pairs));
     const entries = entriesOf(folder, listing.pairs);
     if (framework) {
