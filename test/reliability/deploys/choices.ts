@@ -1,19 +1,21 @@
 /** What a seed chooses, apart from its faults: the fleet, the files and the command lines. */
 import { Prng } from "../../../src/common/base/index.ts";
 import { FLAWS, type MachineOptions } from "./machine.ts";
-import type { Order } from "./world.ts";
+import type { Order, WorldKind } from "./world.ts";
 
 export class Choices extends Prng {
   readonly fleet: readonly MachineOptions[];
   readonly isFolder: boolean;
+  readonly hasParts: boolean;
   #files = 0;
   #joiners = 0;
 
-  constructor(seed: number, { isMixed }: { readonly isMixed: boolean }) {
+  constructor(seed: number, { isMixed, hasParts }: Pick<WorldKind, "isMixed" | "hasParts">) {
     super(seed);
     const fleet = Array.from({ length: 2 + this.below(3) }, (_, i) => `m${i + 1}`);
     const plain = isMixed || this.oneIn(2) ? ["plain"] : [];
     this.isFolder = !this.oneIn(3);
+    this.hasParts = hasParts && this.isFolder && seed % 5 < 2;
     this.fleet = [...fleet, ...plain].map((name) => this.#machine(name));
   }
 

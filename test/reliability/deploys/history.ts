@@ -1,4 +1,5 @@
 /** Each state that the store has had. It uses none of the product's code for stages. */
+import { inflateSync } from "node:zlib";
 import { type Client, Deadline, kv, rangesOf } from "../../../src/client/core/index.ts";
 import { bytesToText, textToBytes } from "../../../src/common/base/index.ts";
 import { sleep } from "../../../src/common/timers/index.ts";
@@ -6,6 +7,7 @@ import { type api, type Init, prefixRange } from "../../../src/wire/proto/index.
 import { FOLDER, KEY } from "./machine.ts";
 
 const ATTEMPTS_MAX = 200;
+export const PROGRESS_RECORD = `${FOLDER}/.quord-progress-1/`;
 
 interface Change {
   readonly Key: string;
@@ -28,6 +30,10 @@ export interface State {
   readonly file: string | undefined;
   readonly keyRevision: number | undefined;
   readonly stage: OpenStage | undefined;
+  /** Whether the folder has a progress record. */
+  readonly isHalfWritten: boolean;
+  /** The names of the versions that the other keys have, such as `f3`. */
+  readonly versions: ReadonlySet<string>;
   readonly reporting: ReadonlySet<string>;
   /** Whether a restore has led to this state, and not a write. */
   readonly isRestored: boolean;
@@ -74,10 +80,12 @@ export class History {
     const pairs = new Map(keys!.kvs.map((pair) => [bytesToText(pair.key), pair]));
     const key = pairs.get(KEY);
     const record = JSON.parse(textOf(records!.kvs[0]) ?? "{}");
-    const changes: Change[] = record.Changes ?? [];
+    const changes = changesOf(record);
+    const isHalfWritten = pairs.delete(PROGRESS_RECORD);
+    const isHalfStored = record.Version === 3 && record.Values === undefined;
     const kept = changes.filter(({ Key, Base }) => (pairs.get(Key)?.modRevision ?? 0) === Base);
     const stage = {
-      file: textOf(values!.kvs[0])!,
+      file: isHalfStored ? record.Note : textOf(values!.kvs[0])!,
       named: record.Batches?.flat(),
       returned: record.Returned,
       hasFailed: record.Failure !== undefined,
@@ -88,7 +96,9 @@ export class History {
       revision,
       file: textOf(key),
       keyRevision: key?.modRevision,
-      stage: kept.length > 0 ? stage : undefined,
+      stage: kept.length > 0 || isHalfWritten || isHalfStored ? stage : undefined,
+      isHalfWritten,
+      versions: new Set(Array.from(pairs.values(), (pair) => textOf(pair)!.split(" ")[0]!)),
       reporting: new Set(reports!.kvs.map((report) => bytesToText(report.key).split("/")[1]!)),
       isRestored: false,
     };
@@ -104,6 +114,11 @@ export class History {
       }
     }
   }
+}
+
+function changesOf({ Changes = [] }: { Changes?: Change[] | string }): Change[] {
+  if (typeof Changes !== "string") return Changes;
+  return JSON.parse(inflateSync(Buffer.from(Changes, "base64")).toString());
 }
 
 const textOf = (pair: api.KeyValue | undefined): string | undefined =>

@@ -39,6 +39,7 @@ export const IN_PROCESS: WorldKind = {
     "agent: in a health check": 100,
   },
   hasBackups: true,
+  hasParts: true,
   isMixed: false,
   open,
 };

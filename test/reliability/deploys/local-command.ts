@@ -7,12 +7,21 @@ import {
   type Request,
   StageEnded,
 } from "../../../src/client/deploys/index.ts";
-import { textToBytes } from "../../../src/common/base/index.ts";
+import { bytesToText, textToBytes } from "../../../src/common/base/index.ts";
 import { sleep } from "../../../src/common/timers/index.ts";
-import type { api, Init } from "../../../src/wire/proto/index.ts";
+import { api, encodeMessage, type Init } from "../../../src/wire/proto/index.ts";
 import { Gate } from "./gate.ts";
 import { filesOf, FOLDER, KEY } from "./machine.ts";
-import { type Command, type Line, type OnStep, type Order, PACE, type Scope } from "./world.ts";
+import {
+  type Command,
+  type Line,
+  type OnStep,
+  type Order,
+  PACE,
+  PART_STEPS,
+  PARTS,
+  type Scope,
+} from "./world.ts";
 
 export interface Surroundings {
   readonly parent: Client;
@@ -34,7 +43,8 @@ export class LocalCommand implements Command {
   constructor(order: Order & Scope, around: Surroundings) {
     this.#around = around;
     this.#gate = new Gate(around.onStep);
-    this.#client = this.#guarded(around.parent.fork());
+    const limit = order.hasParts ? { sendBytesMax: PARTS.requestBytesMax } : {};
+    this.#client = this.#guarded(around.parent.fork(limit));
     this.#deployment = new Deployment(this.#client, {
       name: order.isFolder ? FOLDER : KEY,
       timeoutMs: 5000,
@@ -63,22 +73,23 @@ export class LocalCommand implements Command {
 
   #guarded(client: Client): Client {
     const call = client.call.bind(client);
-    const passWrite = async (step: string): Promise<void> => {
+    const passWrite = async (step: string, ofPart: string | undefined): Promise<void> => {
       await this.#gate.pass(step);
+      await this.#gate.pass(ofPart);
       if (!this.#isStepFailing) return;
       this.#isStepFailing = false;
       throw client.lateError();
     };
     client.call = async (method, request, context) => {
       const send = () => call(method, request, context);
-      // All writes of a deployment are conditional, and no read is.
-      if (!("compare" in (request as object))) {
+      if (!isWrite(request as Init<api.TxnRequest>)) {
         await this.#gate.pass("command: before a call");
         return send().finally(() => this.#gate.pass("command: after a call"));
       }
       this.#lastWrite = request as Init<api.TxnRequest>;
-      await passWrite("command: before a write");
-      return this.#around.write(send).finally(() => passWrite("command: after a write"));
+      const [before, after] = isPart(this.#lastWrite) ? PART_STEPS : [];
+      await passWrite("command: before a write", before);
+      return this.#around.write(send).finally(() => passWrite("command: after a write", after));
     };
     return client;
   }
@@ -87,7 +98,9 @@ export class LocalCommand implements Command {
     if (order.kind === "abort") return this.#deployment.abort(undefined, undefined, order);
     const plan = await this.#deployment.plan(requestOf(order));
     const { note, skipped } = plan.stage;
-    this.#print({ event: "plan", note, skipped, staged: plan.named, batches: plan.batches });
+    const { named: staged, batches, written } = plan;
+    const isHalfWritten = written !== undefined;
+    this.#print({ event: "plan", note, skipped, staged, batches, isHalfWritten });
     return this.#deployment.run(plan);
   }
 
@@ -108,20 +121,35 @@ export class LocalCommand implements Command {
   }
 }
 
+/**
+ * All writes of a deployment are conditional, and no read is. A question has a condition that never
+ * holds, and a request above the limit is not sent.
+ */
+function isWrite(request: Init<api.TxnRequest>): boolean {
+  if (request.compare?.every(({ modRevision }) => modRevision !== -1) !== true) return false;
+  return encodeMessage(api.TxnRequest, request).length <= PARTS.requestBytesMax;
+}
+
+function isPart({ success = [] }: Init<api.TxnRequest>): boolean {
+  const key = success.at(-1)?.requestPut?.key;
+  return key !== undefined && bytesToText(key).endsWith("/.quord-part-1/");
+}
+
 function requestOf(order: Order & Scope): Request {
   if (order.kind !== "deploy") return {};
   const { file, batch, skip, machines } = order;
   const files = new Map(
     filesOf(file, order).map(([name, text]) => [FOLDER + name, textToBytes(text!)]),
   );
-  return { files, prunes: true, note: file, skip, machines, pace: { ...PACE, batch } };
+  const inParts = order.hasParts;
+  return { files, prunes: true, inParts, note: file, skip, machines, pace: { ...PACE, batch } };
 }
 
 function resultOf(outcome: Outcome): [result: string, isSuccess: boolean] {
   if (outcome.kind === "staged") return ["staged", true];
   if (outcome.kind === "committed")
     return outcome.rollout.isComplete ? ["deployed", true] : ["incomplete", false];
-  if (outcome.kind === "halted") return ["halted", false];
+  if (outcome.kind === "halted" || outcome.kind === "abandoned") return [outcome.kind, false];
   if (outcome.failures.length > 0 || outcome.overtaken) return ["undone", false];
   return ["aborted", outcome.notBack.length === 0];
 }

@@ -4,10 +4,12 @@
  * successful reload appends the file. While the file `down` exists, the program has crashed.
  *
  * In a run with a folder, each version also has the keys `twin` and `only-NAME`. A reload that
- * finds them of another version appends a line that no rule allows.
+ * finds them of another version appends a line that no rule allows. A run with parts has large keys
+ * too, which sort before `settings` and between it and `twin`, so that those land in different parts.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { PARTS, type Scope } from "./world.ts";
 
 export const FOLDER = "shop/";
 export const KEY = "shop/settings";
@@ -23,10 +25,15 @@ export const LATE_PASSES = 3;
 export const NO_FILES = "no-files";
 
 /** The files of a version, by their names in the folder. */
-export function filesOf(file: string, { isFolder }: { readonly isFolder: boolean }): string[][] {
+export function filesOf(file: string, { isFolder, hasParts }: Scope): string[][] {
   const name = file.split(" ")[0]!;
   const others = isFolder ? ["twin", `only-${name}`] : [];
-  return [["settings", file], ...others.map((other) => [other, name])];
+  const bulk = hasParts ? ["bulk", "spare-1", "spare-2"] : [];
+  return [
+    ["settings", file],
+    ...others.map((other) => [other, name]),
+    ...bulk.map((other) => [other, name.padEnd(PARTS.fileBytes)]),
+  ];
 }
 
 export function flawOf(file: string, machine: string): Flaw | undefined {
@@ -93,6 +100,9 @@ export class Machine implements MachineOptions {
       `${this.#has("reload", "conf/settings")} && exit 1`,
       layout !== "key" && 'read -r twin < conf/twin; [ "$twin" = "${f%% *}" ] || f="a mix with $f"',
       layout === "folder" && 'set -- conf/only-*; [ "$*" = "conf/only-$twin" ] || f="$* with $f"',
+      layout === "folder" &&
+        'for p in conf/bulk conf/spare-*; do [ -e "$p" ] || continue; read -r v < "$p"; ' +
+          '[ "$v" = "$twin" ] || f="$p of $v with $f"; done',
       'echo "$f" >> loads',
     ];
     const reporting = this.takesStages ? { stages: true } : { report: true };

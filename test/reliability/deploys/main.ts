@@ -23,7 +23,7 @@ import { DEPLOY_PLANTS } from "./plants.ts";
 import { PROCESSES } from "./processes.ts";
 import { Run } from "./run.ts";
 import { COVERING_SEEDS, scenarioOf } from "./scenario.ts";
-import type { WorldKind } from "./world.ts";
+import { PART_STEPS, type WorldKind } from "./world.ts";
 
 /** These seeds run at the same time, since each of them mostly waits for the virtual clock. */
 const LANES = 6;
@@ -63,7 +63,7 @@ async function playAll(kind: WorldKind, count: number, lanes: number): Promise<s
   };
   await Promise.all(Array.from({ length: lanes }, work));
   const mustCover = kind === IN_PROCESS && count >= COVERING_SEEDS && !values.first;
-  for (const name of [...faultsOf(kind), ...Object.keys(kind.steps), ...OUTCOMES]) {
+  for (const name of [...faultsOf(kind), ...Object.keys(kind.steps), ...PART_STEPS, ...OUTCOMES]) {
     const times = occurred.filter((it) => it === name).length;
     if (times > 0) console.log(`${`${times}`.padStart(7)} ${name}`);
     else if (mustCover) problems.push(`never occurred: ${name}`);

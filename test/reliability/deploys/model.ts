@@ -13,6 +13,7 @@ export interface Transcript {
   readonly lines: Line[];
   /** The index of a state from before its start. */
   readonly from: number;
+  readonly hasParts: boolean;
   /** Whether the store may have been full at some time since its start. */
   metFullStore: boolean;
 }
@@ -60,6 +61,7 @@ export class Model {
     const { states } = this.#history;
     for (; this.#checkedStates < states.length; this.#checkedStates++) {
       checkFirstBatch(states[this.#checkedStates - 1]!, states[this.#checkedStates]!);
+      checkWhole(states[this.#checkedStates]!);
       this.#checkCommit(this.#checkedStates);
     }
   }
@@ -93,13 +95,18 @@ export class Model {
 
   /**
    * A command puts the key only while its stage is open, and after its machines had the file. Their
-   * programs must not flap, nor have been down ever since its last ask.
+   * programs must not flap, nor have been down ever since its last ask. Of a change in parts, the
+   * first part counts.
    */
   #checkCommit(at: number): void {
     const { states } = this.#history;
-    const [before, { file, keyRevision, isRestored }] = [states[at - 1]!, states[at]!];
+    const before = states[at - 1]!;
+    const { keyRevision, isRestored, isHalfWritten } = states[at]!;
+    if (isRestored || before.isHalfWritten) return;
+    assert.ok(!isHalfWritten || before.stage, "a part was written without a stage");
+    const file = isHalfWritten ? before.stage!.file : states[at]!.file;
     const isDeployed = this.transcripts.some(({ order }) => "file" in order && order.file === file);
-    if (!isDeployed || isRestored || keyRevision === before.keyRevision) return;
+    if (!isDeployed || (keyRevision === before.keyRevision && !isHalfWritten)) return;
     const { stage } = before;
     assert.ok(
       stage && stage.file === file && !stage.hasFailed && !stage.isOvertaken,
@@ -137,9 +144,14 @@ export class Model {
   /** The key has got the file, and so has each machine that has reported ever since. */
   #checkDeployed(transcript: Transcript, revision: number): void {
     const { note } = lineOf(transcript, "plan")!;
+    // After a change in parts, the last write is later than that of the key.
+    const hasRevision = (state: State): boolean =>
+      transcript.hasParts
+        ? state.keyRevision! <= revision && revision <= state.revision
+        : state.keyRevision === revision;
     const at = this.#indexOf(
       transcript.from,
-      ({ file, keyRevision }) => keyRevision === revision && file === note,
+      (state) => hasRevision(state) && state.file === note && !state.isHalfWritten,
     );
     assert.ok(at >= 0, `status 0, but the key has not got the file at revision ${revision}`);
     const since = this.#history.states.slice(at);
@@ -182,6 +194,9 @@ export class Model {
   }
 
   #isDue(machine: Machine, state: State, file: string): boolean {
+    // The keys give no machine a file, but a machine that still uses the stage may write it late.
+    if (state.isHalfWritten)
+      return state.stage!.named.includes(machine.name) && state.stage!.file === file;
     if (!isRestoring(machine, state)) return fileFor(machine, state) === file;
     const { states } = this.#history;
     const earlier = states.slice(0, states.indexOf(state));
@@ -207,6 +222,12 @@ export class Model {
   #indexOf(from: number, matches: (state: State) => boolean): number {
     return this.#history.states.findIndex((state, at) => at >= from && matches(state));
   }
+}
+
+/** The rule of parts. */
+function checkWhole({ versions, isHalfWritten, revision }: State): void {
+  const mix = `the keys are a mix without a progress record at ${revision}: ${[...versions]}`;
+  assert.ok(versions.size <= 1 || isHalfWritten, mix);
 }
 
 function checkFirstBatch(before: State, { stage, isRestored }: State): void {

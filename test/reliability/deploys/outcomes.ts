@@ -21,18 +21,26 @@ export const OUTCOMES: readonly string[] = [
   "stopped by a change",
   "continued to the end",
   "dropped a machine",
+  "deployed in parts",
+  "killed between two parts of the keys",
+  "finished a half-written stage",
   ...Object.keys(FAILURES),
 ];
 
 export function outcomesOf(transcript: Transcript, status: number | undefined): string[] {
   const { result } = lineOf(transcript, "result") ?? {};
   const [failure, error] = ["failed", "error"].map((it) => lineOf(transcript, it)?.reason ?? "");
+  const has = (event: string): boolean => lineOf(transcript, event) !== undefined;
+  const hasParts = has("writing");
   const met = {
     [`result: ${result}`]: result !== undefined,
     killed: status === undefined,
     refused: error !== "" && transcript.lines.length === 1 && !/changed/.test(error!),
     "stopped by a change": /changed meanwhile/.test(error!),
     "continued to the end": transcript.order.kind === "continue" && result === "deployed",
+    "deployed in parts": hasParts && result === "deployed",
+    "killed between two parts of the keys": hasParts && status === undefined && !has("committed"),
+    "finished a half-written stage": lineOf(transcript, "plan")?.isHalfWritten && has("committed"),
     "dropped a machine": lineOf(transcript, "dropped") !== undefined,
   };
   return [

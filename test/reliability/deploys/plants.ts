@@ -34,6 +34,13 @@ export const DEPLOY_PLANTS: readonly Plant[] = [
     "",
   ),
   plant(
+    "deploy-ignores-progress",
+    "a machine takes the keys between two parts",
+    "client/rollouts/progress.ts",
+    "[...seen, ...confirmed]",
+    "[]",
+  ),
+  plant(
     "deploy-keeps-deleted-file",
     "a machine has the new files of a folder together with a deleted one",
     OVERLAY,

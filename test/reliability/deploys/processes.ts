@@ -19,6 +19,7 @@ import { HEALTH, PACE, TTL_SECONDS } from "./world.ts";
 export const PROCESSES: WorldKind = {
   steps: { "command: at a line": 8, "agent: at a line": 5 },
   hasBackups: false,
+  hasParts: false,
   isMixed: true,
   open,
 };

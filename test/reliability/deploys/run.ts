@@ -8,7 +8,7 @@ import { sleep } from "../../../src/common/timers/index.ts";
 import { api } from "../../../src/wire/proto/index.ts";
 import type { Choices } from "./choices.ts";
 import { type Actor, FAULTS, RESTORE, type Trigger } from "./faults.ts";
-import { History } from "./history.ts";
+import { History, PROGRESS_RECORD } from "./history.ts";
 import { filesOf, flawOf, FOLDER, KEY, type Machine, type MachineOptions } from "./machine.ts";
 import { lineOf, Model, type Transcript } from "./model.ts";
 import { outcomesOf } from "./outcomes.ts";
@@ -108,7 +108,9 @@ export class Run {
     ].map(([key, end]) => ({
       requestDeleteRange: { key: textToBytes(key!), rangeEnd: textToBytes(end!) },
     }));
-    const success = [...puts, ...deletes];
+    // Like a rollback, it writes a whole version, and so removes a progress record.
+    const progress = { requestDeleteRange: { key: textToBytes(PROGRESS_RECORD) } };
+    const success = [...puts, ...deletes, progress];
     return this.inTurn(() => this.#world.fixture.rpc.call(kv.txn, { success }).catch(() => {}));
   }
 
@@ -136,11 +138,13 @@ export class Run {
   async command(order: Order): Promise<Transcript> {
     assert.ok(!this.#isOver, "the run is over");
     const from = this.#history.states.length - 1;
-    const transcript: Transcript = { order, lines: [], from, metFullStore: this.#openFills > 0 };
+    const { isFolder, hasParts } = this.choices;
+    const metFullStore = this.#openFills > 0;
+    const transcript: Transcript = { order, lines: [], from, hasParts, metFullStore };
     const name = `command ${this.#model.transcripts.push(transcript)}`;
     this.#note(`${name}: ${JSON.stringify(order)}`);
     const command: Command = this.#world.startCommand(
-      { ...order, isFolder: this.choices.isFolder },
+      { ...order, isFolder, hasParts },
       (line) => (transcript.lines.push(line), this.#note(`${name}: ${JSON.stringify(line)}`)),
       // The first step can come before the command is returned.
       (step) => Promise.resolve().then(() => this.#onStep(step, { command })),
@@ -208,9 +212,12 @@ export class Run {
   /** A command may refuse, as for a machine that has left, or halt. A forced abort ends the stage. */
   async #finish(): Promise<void> {
     await this.#check();
-    if (this.#history.last.file === undefined) await this.put(this.choices.file({ isBad: false }));
-    const order = this.#wayOut();
-    if (order === undefined) return;
+    const { file, isHalfWritten } = this.#history.last;
+    if (file === undefined && !isHalfWritten) await this.put(this.choices.file({ isBad: false }));
+    const chosen = this.#wayOut();
+    if (chosen === undefined) return;
+    const cannotAbort = chosen.kind === "abort" && isHalfWritten;
+    const order: Order = cannotAbort ? { kind: "continue" } : chosen;
     const { result = "refused" } = lineOf(await this.command(order), "result") ?? {};
     if (result === "halted" || (result === "refused" && order.kind !== "abort"))
       await this.command({ kind: "abort", isForced: true });

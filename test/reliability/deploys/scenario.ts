@@ -1,7 +1,7 @@
 /** What a seed plays. Most seeds are random, and the others make sure of the rare outcomes. */
 import { Choices } from "./choices.ts";
-import { faultsOf, LEAVING, stepsOf, type Trigger } from "./faults.ts";
-import type { Order, WorldKind } from "./world.ts";
+import { FAULTS, faultsOf, LEAVING, stepsOf, type Trigger } from "./faults.ts";
+import { type Order, PART_STEPS, type WorldKind } from "./world.ts";
 
 /** One of so many seeds is scripted. */
 const PERIOD = 4;
@@ -52,14 +52,28 @@ export function scenarioOf(seed: number, kind: WorldKind): Scenario {
   const scripted = Math.floor(seed / PERIOD);
   const { firstFile = "first", orders, trigger } = SCRIPTS[scripted % SCRIPTS.length]!;
   if (seed % PERIOD === 0 && (trigger === undefined || trigger.step in kind.steps)) {
-    const choices = new Choices(seed, { isMixed: true });
+    const choices = new Choices(seed, { ...kind, isMixed: true });
     return { choices, firstFile, orders, triggers: trigger ? [{ ...trigger }] : [] };
   }
   const choices = new Choices(seed, kind);
   const triggers = Array.from({ length: 1 + choices.below(4) }, (_, i) =>
     triggerOf(i === 0 ? seed - scripted - 1 : choices.next(), choices, kind),
   );
-  return { choices, firstFile: choices.file({ isBad: choices.oneIn(8) }), orders: [], triggers };
+  const random = { choices, firstFile: choices.file({ isBad: choices.oneIn(8) }), triggers };
+  if (!choices.hasParts) return { ...random, orders: [] };
+  // Most random files are bad, and never reach the parts that change the keys.
+  triggers.push(partTriggerOf(choices, kind));
+  return { ...random, orders: [deploy("good")] };
+}
+
+/** A deployment stores its values in three parts, changes its keys in three, and ends with one. */
+function partTriggerOf(choices: Choices, kind: WorldKind): Trigger {
+  const isKill = choices.oneIn(2);
+  const fault = choices.pick(
+    faultsOf(kind).filter((it) => !isKill || it.includes("killed command")),
+  );
+  const steps = PART_STEPS.filter((step) => step.startsWith(FAULTS[fault]!.at ?? ""));
+  return { fault, step: choices.pick(steps), count: choices.pick([1, 2, 3, 4, 4, 5, 5, 6, 6, 7]) };
 }
 
 /** Consecutive numbers take the faults and their steps in turn. */

@@ -5,6 +5,9 @@ import type { Machine, MachineOptions } from "./machine.ts";
 export const PACE = { holdMs: 1500, waitMs: 12_000 };
 export const HEALTH = { intervalMs: 200, withinMs: 3000, passes: 1, failures: 2 };
 export const TTL_SECONDS = 8;
+/** In a run with parts: the size of each bulk file, and the limit of a command's requests. */
+export const PARTS = { fileBytes: 3500, requestBytesMax: 6000 };
+export const PART_STEPS = ["command: before a write of a part", "command: after a write of a part"];
 
 /** A command line of `quordctl deploy`. */
 export type Order =
@@ -21,6 +24,8 @@ export type Order =
 /** What the commands of a run name: one key, or its folder. */
 export interface Scope {
   readonly isFolder: boolean;
+  /** Whether each version of the folder is too large for one request of a command. */
+  readonly hasParts: boolean;
 }
 
 /** The fields of the command's JSON lines that the model reads. */
@@ -31,6 +36,7 @@ export interface Line {
   readonly staged?: readonly string[];
   readonly batches?: readonly (readonly string[])[];
   readonly skipped?: readonly string[];
+  readonly isHalfWritten?: boolean;
   readonly machine?: string;
   readonly reason?: string;
   readonly result?: string;
@@ -76,6 +82,8 @@ export interface WorldKind {
   /** The steps of commands and agents, each with how often it usually occurs in a run. */
   readonly steps: Readonly<Record<string, number>>;
   readonly hasBackups: boolean;
+  /** Whether a run may have parts. Its commands then also have the `PART_STEPS`. */
+  readonly hasParts: boolean;
   /** Whether each fleet has a machine that takes no stages. */
   readonly isMixed: boolean;
   open(members: number, seed: number): Promise<World>;
