@@ -1,1 +1,0 @@
-export type { Drainer } from "../programs/index.ts";
