@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { test } from "node:test";
 import { Liquid } from "liquidjs";
+import { runInSlices } from "../../common/timers/index.ts";
 import { liquid } from "./liquid/liquid.ts";
 import { Names } from "./liquid/names.ts";
 import { Output, renderParts } from "./liquid/renderer.ts";
-import { runInSlices } from "./liquid/slices.ts";
 import { Template } from "./template.ts";
 import { instance, render, renderBytes } from "./testkit.ts";
 
@@ -249,7 +249,7 @@ test("a rendering ends at its limit of time, with its place", async () => {
   );
   const context = new Names({}, liquid.options, {}, { liquid });
   const work = renderParts(loops, context, new Output());
-  await assert.rejects(runInSlices(work, 3), /the rendering takes more than 3ms, line:1/);
+  await assert.rejects(runInSlices(work, { workMsMax: 3, tooSlow: "slow" }), /slow, line:1/);
 });
 
 test("other work runs during a long rendering", async () => {

@@ -1,6 +1,7 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
 import { LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, decodeText } from "../../common/base/index.ts";
+import { runInSlices } from "../../common/timers/index.ts";
 import { withoutSecrets } from "./secrets.ts";
 import { indexedIn } from "./liquid/fields.ts";
 import { liquid } from "./liquid/liquid.ts";
@@ -9,11 +10,12 @@ import { ALL_SERVICES, type Given, type Mistake, mistakesOf, unknownFieldsIn } f
 import { mapsIn, Names } from "./liquid/names.ts";
 import { type Places, placesOf } from "./liquid/places.ts";
 import { Output, renderParts } from "./liquid/renderer.ts";
-import { runInSlices } from "./liquid/slices.ts";
 import { surroundingsOf } from "./liquid/surroundings.ts";
 import { structures } from "./liquid/values.ts";
 import { unreadIn } from "./unread.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
+
+const LIMIT = { workMsMax: 10_000, tooSlow: "the rendering takes more than 10s" };
 
 /** Advice to append to an error, by the beginning of Liquid's message. */
 const HINTS = [
@@ -80,19 +82,19 @@ export class Template {
   }
 
   /**
-   * Renders the file. Rejects for a missing key, a value that is ambiguous or that its filter
-   * cannot write, or a size or time limit.
+   * Renders the file in slices, so that a large one delays no DNS answer. Rejects for a missing
+   * key, a value that is ambiguous or that its filter cannot write, or a size or time limit.
    */
   async render(snapshot: Snapshot): Promise<Uint8Array> {
     if (this.error !== undefined) throw new Error(this.error);
-    const variables = await runInSlices(variablesOf(snapshot));
+    const variables = await runInSlices(variablesOf(snapshot), LIMIT);
     const context = new Names(variables, liquid.options, {}, { liquid });
     context.maps = this.#maps;
     context.indexed = this.#indexed;
     context.places = this.#places;
     const output = new Output();
     try {
-      await runInSlices(renderParts(this.#parts, context, output));
+      await runInSlices(renderParts(this.#parts, context, output), LIMIT);
       return anyTextToBytes(output.buffer);
     } catch (error) {
       throw this.#placed(error, Object.values(snapshot.local["files"] ?? {}));

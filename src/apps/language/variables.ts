@@ -1,11 +1,11 @@
 /** Builds the variables of a template: `keys`, `services`, `env`, `files` and `vars`. */
-import { isIP } from "node:net";
 import { hostPortOf, type Instance } from "../../client/directory/index.ts";
 import type { Selection, TextPair } from "../../client/recipes/index.ts";
 import {
   isFileRecord,
   type Slices,
   sortInSlices,
+  textToBytes,
   withoutLineEnd,
 } from "../../common/base/index.ts";
 import { allMetadata, type Dictionary, dictionary } from "./liquid/values.ts";
@@ -40,7 +40,7 @@ export interface Snapshot {
 export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
   const [keys, services, all] = [dictionary(), dictionary(), [] as TextPair[]];
   for (const { prefix, folder, pairs } of snapshot.keys) {
-    const prefixBytes = Buffer.byteLength(prefix);
+    const prefixBytes = textToBytes(prefix).length;
     yield* each(pairs, (pair) => {
       if (isFileRecord(pair.name)) return;
       const name = folder + pair.name.slice(prefix.length);
@@ -74,7 +74,8 @@ function* each<T>(items: readonly T[], work: (item: T) => unknown): Slices<void>
 
 function variableOf({ address, tags, metadata }: Listed): object {
   const { host, port } = hostPortOf(address)!;
-  const isIp = isIP(host) !== 0;
+  // `hostPortOf` takes no name whose last label is a number.
+  const isIp = address.startsWith("[") || /^[\d.]+$/.test(host);
   const map = dictionary(Object.entries(metadata));
   allMetadata.add(map);
   return { address, host, port, is_ip: isIp, tags, metadata: map };

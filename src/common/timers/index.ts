@@ -5,4 +5,5 @@
  */
 export { after, every, sleep, type Timer } from "./timers.ts";
 export { eachInSlices } from "./each-in-slices.ts";
+export { isWork, runInSlices } from "./run-in-slices.ts";
 export { threadCpuMs } from "./cpu-time.ts";

@@ -1,6 +1,6 @@
 /** Liquid's filters of arithmetic, which here do not take text that is no number for 0. */
 import { filters, toValue } from "liquidjs";
-import type { Handler } from "./filters.ts";
+import type { Handler } from "./handler.ts";
 import { exact, isNumeric, NoResult, numberOf } from "./numbers.ts";
 
 const ROUNDED = ["plus", "minus", "times", "modulo"];

@@ -5,9 +5,7 @@
 import { createHash, createHmac } from "node:crypto";
 import { filters } from "liquidjs";
 import { anyTextToBytes, bytesToAnyText, bytesToBase64 } from "../../../common/base/index.ts";
-import type { Handler } from "./filters.ts";
-
-type Call = ThisParameterType<Handler>;
+import type { Call, Handler } from "./handler.ts";
 
 /** A lone surrogate that stands for no byte, as the escape `\ud800` of JSON makes one. */
 const HALF_CHARACTER = /(?![\udc80-\udcff])\p{Surrogate}/u;

@@ -1,11 +1,12 @@
 /** The filters that compute: quord's own, and stricter versions of Liquid's that convert text. */
-import { type FilterImplOptions, filters, type Token, toValue, TypeGuards } from "liquidjs";
+import { filters, type Token, toValue, TypeGuards } from "liquidjs";
 import { RE2JS } from "re2js";
 import { parseDurationMs } from "../../../common/command-line/index.ts";
 import { isExactScalar } from "../../../wire/key-files/index.ts";
 import { ARITHMETIC } from "./arithmetic.ts";
 import { BYTE_FILTERS } from "./bytes.ts";
 import { holds } from "./conditions.ts";
+import type { Call, Handler } from "./handler.ts";
 import type { Names } from "./names.ts";
 import { exact, isNumeric, numberOf } from "./numbers.ts";
 import { contains, equals } from "./operators.ts";
@@ -24,9 +25,6 @@ import {
   relativeTo,
   structureOf,
 } from "./values.ts";
-
-export type Handler = Extract<FilterImplOptions, (...args: never[]) => unknown>;
-type Call = ThisParameterType<Handler>;
 
 /** RFC 3986, appendix B, with the parts of the authority. `URL` would drop a port such as 80. */
 const URL_PARTS =

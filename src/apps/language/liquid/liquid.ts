@@ -1,7 +1,8 @@
 /** Liquid (https://liquidjs.com), made strict, and without access to files or random numbers. */
 import { Expression, Liquid, Tokenizer, toValue, TypeGuards } from "liquidjs";
 import { evaluateLazily } from "./conditions.ts";
-import { FILTERS, type Handler } from "./filters.ts";
+import { FILTERS } from "./filters.ts";
+import type { Handler } from "./handler.ts";
 import type { Names } from "./names.ts";
 import { numberOf } from "./numbers.ts";
 import { OPERATORS } from "./operators.ts";

@@ -3,11 +3,11 @@
  * through this loop, so it enforces the rule that an untrusted value must be a plain word.
  */
 import * as liquid from "liquidjs";
+import { isWork } from "../../../common/timers/index.ts";
 import { encodable } from "./bytes.ts";
 import type { Names } from "./names.ts";
 import { writtenBy } from "./parts.ts";
 import { plain, raw } from "./quoting.ts";
-import { isWork } from "./slices.ts";
 import { evaluate, isOnlyWritten } from "./trust.ts";
 
 const CHARACTERS_MAX = 2 ** 23;

@@ -1,6 +1,5 @@
 /** Decides which results of expressions may be written even though they are not plain words. */
-import { evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
-import type { Names } from "./names.ts";
+import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
 import { isPlain, WRITING_FILTERS } from "./quoting.ts";
 import { structureOf } from "./values.ts";
 
@@ -38,7 +37,10 @@ export function isOnlyWritten({ initial, filters }: Value): boolean {
 }
 
 /** Evaluates an expression with its filters, and works out how far the result is trusted. */
-export function* evaluate(expression: Value, context: Names): Generator<unknown, Result> {
+export function* evaluate(
+  expression: Value,
+  context: Context & { readonly trusts: Trusts },
+): Generator<unknown, Result> {
   const { initial, filters } = expression;
   const { trusts } = context;
   let value: unknown = yield initial.evaluate(context, filters[0]?.name === "default");

@@ -1,25 +1,25 @@
-import { formatDuration, SLICE } from "../../../common/base/index.ts";
+import { SLICE } from "../base/index.ts";
 
-/** The limit for the time of all slices of one run. The pauses between slices do not count. */
-const WORK_MS_MAX = 10_000;
 /** Reading the clock costs as much as a step, so the clock is not read after every step. */
 const STEPS_PER_CHECK = 8;
 
 type Work = Generator<unknown, unknown, unknown>;
 
 /**
- * Runs a generator in slices, so that a large file delays no DNS answer. Liquid's own runners never
- * yield to the event loop. Liquid's generators yield other generators, and get back what those
- * return or throw. At the time limit, an error is thrown into the innermost generator.
+ * Runs a generator in slices, with a turn of the event loop between them. The generator may yield
+ * other generators, as those of Liquid do, and gets back what they return or throw. When all slices
+ * together have taken `workMsMax`, the error `tooSlow` is thrown into the innermost generator. The
+ * pauses between slices do not count.
  */
 export async function runInSlices<T>(
   root: Iterator<unknown, T, never>,
-  workMsMax = WORK_MS_MAX,
+  { workMsMax, tooSlow }: { readonly workMsMax: number; readonly tooSlow: string },
 ): Promise<T> {
   const stack = [root as Work];
   let value: unknown;
   let isError = false;
-  let [workMs, startedAt] = [0, performance.now()];
+  let workMs = 0;
+  let startedAt = performance.now();
   for (let steps = 1, work; (work = stack.at(-1)) !== undefined; steps++) {
     try {
       const result: IteratorResult<unknown> = isError ? work.throw(value) : work.next(value);
@@ -28,14 +28,15 @@ export async function runInSlices<T>(
       if (result.done === true) stack.pop();
       if (isWork(value)) stack.push(value);
     } catch (error) {
-      [value, isError] = [error, true];
+      value = error;
+      isError = true;
       stack.pop();
     }
     const sliceMs = steps % STEPS_PER_CHECK === 0 && !isError ? performance.now() - startedAt : 0;
     if (sliceMs < SLICE.nanoseconds / 1e6) continue;
     workMs += sliceMs;
     isError = workMs > workMsMax;
-    if (isError) value = new Error(`the rendering takes more than ${formatDuration(workMsMax)}`);
+    if (isError) value = new Error(tooSlow);
     await new Promise(setImmediate);
     startedAt = performance.now();
   }
