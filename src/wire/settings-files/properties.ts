@@ -1,6 +1,6 @@
 /** `.properties`, as `java.util.Properties.load` reads them, with the documents of Spring Boot. */
 import { Comment, Pair, parseLines } from "dot-properties";
-import { bytesToAnyText, bytesToKey, quoteText, textToBytes } from "../../common/base/index.ts";
+import { bytesToKey, quoteText, textToBytes } from "../../common/base/index.ts";
 import { Source, type Tree, unlessInvalid } from "../key-files/index.ts";
 import { isStructured } from "../properties/index.ts";
 import { changeTeller, checkSlashes, TEXT_AS_JSON } from "./changes.ts";
@@ -34,8 +34,10 @@ export function readProperties(
   findings: Findings,
   { document = 0, profiles = [] }: PropertiesChoice = {},
 ): Map<string, string> {
-  const isLatin1 = !hasByteOrderMark(bytes) && !bytesToAnyText(bytes).isWellFormed();
-  const source = new Source(isLatin1 ? textToBytes(bytesToKey(bytes)) : bytes);
+  // A mark names the encoding, so invalid bytes after it are an error.
+  const { source, isLatin1 } = hasByteOrderMark(bytes)
+    ? { source: new Source(bytes), isLatin1: false }
+    : sourceOf(bytes);
   const { note, difference: say } = placed(source, findings);
   const reading = { source, note, sayOfChange: changeTeller(source, findings), isLatin1 };
   const documents = sectionsOf(source).map(({ pairs, nearMiss }) => {
@@ -56,9 +58,7 @@ export function readProperties(
  * this throws `KeyFileError` only for a wrong escape.
  */
 export function readPropertyDocuments(bytes: Uint8Array): { source: Source; documents: Tree[] } {
-  const source =
-    unlessInvalid(() => new Source(bytes)) ??
-    new Source(textToBytes(bytesToKey(bytes).replaceAll("\0", "\uFFFD")));
+  const { source } = sourceOf(bytes);
   const documents = sectionsOf(source).map(({ pairs }): Tree => {
     const members = pairs.map(({ key: name, value: text, range: [at, , , end] }) => {
       refuseBadEscapes(source, source.text.slice(at, end), at);
@@ -67,6 +67,14 @@ export function readPropertyDocuments(bytes: Uint8Array): { source: Source; docu
     return { kind: "map", at: members[0]!.at, members };
   });
   return { source, documents };
+}
+
+/** Latin-1 is the format's own encoding, in which all bytes are valid. */
+function sourceOf(bytes: Uint8Array): { source: Source; isLatin1: boolean } {
+  const unicode = unlessInvalid(() => new Source(bytes));
+  if (unicode !== undefined) return { source: unicode, isLatin1: false };
+  const text = bytesToKey(bytes).replaceAll("\0", "\uFFFD");
+  return { source: new Source(textToBytes(text)), isLatin1: true };
 }
 
 function joinedWithoutChoice(documents: readonly Document[], say: Tell): Map<string, string> {
