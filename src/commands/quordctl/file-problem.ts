@@ -2,7 +2,7 @@
  * Finds the values that are plainly no settings file, although their key is named like one. Many of
  * them parse, so no policy refuses them: the name of a file is a valid string of YAML.
  */
-import { bytesToAnyText, encodingOf } from "../../common/base/index.ts";
+import { bytesToAnyText, utf16Problem } from "../../common/base/index.ts";
 import { type FileFormat, fileFormatOf } from "../../wire/policy/index.ts";
 
 /** A file with settings has at least one line that matches, after its indentation is removed. */
@@ -21,10 +21,9 @@ const MARKUP = /^<(?:!doctype|html|\?xml)/i;
  * never repeats the value.
  */
 export function fileProblem(value: Uint8Array, format: FileFormat): string | undefined {
-  if (encodingOf(value) !== "utf-8") {
-    // Of these formats, only YAML allows UTF-16. Windows PowerShell writes it for `>`.
-    return format === "YAML" ? undefined : "is in UTF-16: save the file as UTF-8";
-  }
+  const utf16 = utf16Problem(value);
+  // Of these formats, only YAML allows UTF-16.
+  if (utf16 !== undefined) return format === "YAML" ? undefined : utf16;
   if (value.includes(0)) return "has NUL bytes, as a binary file or UTF-16 has";
   const text = bytesToAnyText(value).trim();
   if (text === "") return "is empty";

@@ -8,6 +8,11 @@ export function encodingOf([first, second]: Uint8Array): Encoding {
   return first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
 }
 
+/** For a file that a program gets as it is. Windows PowerShell writes UTF-16 for `>`. */
+export function utf16Problem(bytes: Uint8Array): string | undefined {
+  return encodingOf(bytes) === "utf-8" ? undefined : "is in UTF-16: save the file as UTF-8";
+}
+
 /** A file is not text in its encoding. The message shows none of the file's content. */
 export class DecodeError extends Error {
   /** For example `line 2, column 3: the file is not in UTF-8`. */

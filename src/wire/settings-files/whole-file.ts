@@ -2,7 +2,7 @@
  * Parses a settings file that is stored in one key. Unlike an import, this makes no keys, so it
  * refuses only what does not parse.
  */
-import { decodeText, encodingOf } from "../../common/base/index.ts";
+import { decodeText, utf16Problem } from "../../common/base/index.ts";
 import { readJson, readYamlDocuments, Source, type Tree } from "../key-files/index.ts";
 import type { FileFormat } from "../policy/index.ts";
 import { readPropertyDocuments } from "./properties.ts";
@@ -26,7 +26,8 @@ export function readWholeFile(bytes: Uint8Array, format: FileFormat): WholeFile 
 
 /** `Source` hides the encoding and the line ends from the parser, but a program gets them. */
 function checkTomlBytes(bytes: Uint8Array, source: Source): void {
-  if (encodingOf(bytes) !== "utf-8") source.fail(0, "TOML allows no UTF-16: save it as UTF-8");
+  const utf16 = utf16Problem(bytes);
+  if (utf16 !== undefined) source.fail(0, `the text ${utf16}`);
   const at = decodeText(bytes).replaceAll("\r\n", "\n").indexOf("\r");
   if (at >= 0)
     source.fail(at, "a carriage return without a line feed: end the lines with LF or CRLF");

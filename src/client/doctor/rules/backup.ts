@@ -1,11 +1,10 @@
 /** What the members know of backups. */
+import { counted } from "../../../common/base/index.ts";
+import { BUMP_MIN } from "../../../wire/proto/index.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
 import type { BackupKind } from "../metrics.ts";
-import { counted, type Finding, nameOf, namesOf, spanOf, utcMinuteOf } from "./finding.ts";
+import { type Finding, nameOf, namesOf, spanOf, utcMinuteOf } from "./finding.ts";
 import { isAbsent } from "./presence.ts";
-
-/** A takeover, and the restore of a backup, raise the revision by at least this, and compact it. */
-const BUMPED_REVISION_MIN = 1e9;
 
 /**
  * `doctor -w json` prints this object. A member sees that a backup reads, but not whether the
@@ -48,7 +47,8 @@ export function backups(examination: Examination): Finding[] {
       },
     ];
   }
-  const isBumped = running.some(({ metrics }) => metrics!.compactedRevision >= BUMPED_REVISION_MIN);
+  // A takeover, and the restore of a backup, compact the revision that they have raised.
+  const isBumped = running.some(({ metrics }) => metrics!.compactedRevision >= BUMP_MIN);
   if (!isBumped || backupReport(examination).state !== "none") return [];
   return [
     {

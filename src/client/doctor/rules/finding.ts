@@ -1,3 +1,4 @@
+import { counted } from "../../../common/base/index.ts";
 import type { Target } from "../../core/index.ts";
 
 /** The levels, worst first. A note is worth reading, but needs no action today. */
@@ -67,12 +68,9 @@ export function listOf(words: readonly string[]): string {
   return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
 }
 
-export const namesOf = (members: readonly Target[]): string => listOf(members.map(nameOf));
+export { counted };
 
-/** `1 day`, `12,000 revisions`. */
-export function counted(count: number, noun: string): string {
-  return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
-}
+export const namesOf = (members: readonly Target[]): string => listOf(members.map(nameOf));
 
 /** A length of time in its largest fitting unit, rounded down. */
 export function spanOf(ms: number): string {

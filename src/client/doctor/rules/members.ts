@@ -1,9 +1,10 @@
 /** Findings on who is in the cluster, and who answers. */
+import { counted } from "../../../common/base/index.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
 import { type FailedEndpoint, isVoterWithLeader, type Reading, roleOf } from "../../core/index.ts";
 import { adviceFor } from "./advice.ts";
 import { hasSeveralClusters } from "./clusters.ts";
-import { counted, type Finding, listOf, nameOf, namesOf } from "./finding.ts";
+import { type Finding, listOf, nameOf, namesOf } from "./finding.ts";
 import { isAbsent, majorityOf, presenceOf } from "./presence.ts";
 import { isLeaderless, lacksQuorum, missingVoters } from "./quorum.ts";
 import { situationsOf } from "./waits.ts";

@@ -1,17 +1,9 @@
 /** Findings on policies and their audit lines. */
-import { formatBytes, readableKey, textToBytes } from "../../../common/base/index.ts";
+import { counted, formatBytes, readableKey, textToBytes } from "../../../common/base/index.ts";
 import { formatSize, type Policy, readStoredPolicy } from "../../../wire/policy/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
-import {
-  counted,
-  type Finding,
-  listOf,
-  nameOf,
-  namesOf,
-  percentOf,
-  type Unchecked,
-} from "./finding.ts";
+import { type Finding, listOf, nameOf, namesOf, percentOf, type Unchecked } from "./finding.ts";
 import { quotaOf } from "./storage.ts";
 
 const NEAR_SHARE = 0.8;

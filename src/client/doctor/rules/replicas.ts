@@ -1,7 +1,8 @@
 /** Findings on replicas: learners that a members file keeps, and that nobody should promote. */
+import { counted } from "../../../common/base/index.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
 import { hasLeader } from "../../core/index.ts";
-import { counted, type Finding, nameOf, spanOf } from "./finding.ts";
+import { type Finding, nameOf, spanOf } from "./finding.ts";
 import { absenceOf, LAG_ENTRIES_MAX, lagOf } from "./members.ts";
 import { isAbsent } from "./presence.ts";
 import { lacksQuorum, stallOf } from "./quorum.ts";

@@ -1,8 +1,9 @@
 /** Findings on users and hosts that members have lately refused for holding too much. */
+import { counted } from "../../../common/base/index.ts";
 import { type HolderRow, holderText, type Resource } from "../../../wire/policy/index.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
 import { heldText, holderRows } from "../holders.ts";
-import { counted, type Finding, listOf } from "./finding.ts";
+import { type Finding, listOf } from "./finding.ts";
 
 /** A finding names this many holders. */
 const NAMED_MAX = 3;

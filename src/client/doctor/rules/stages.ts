@@ -1,8 +1,8 @@
 /** An open stage is only a note while nothing fails, because a trial may last for days. */
-import { shortened } from "../../../common/base/index.ts";
+import { counted, shortened } from "../../../common/base/index.ts";
 import type { Examination } from "../examine.ts";
 import type { ExaminedStage } from "../stages.ts";
-import { counted, type Finding, listOf, spanOf, type Unchecked } from "./finding.ts";
+import { type Finding, listOf, spanOf, type Unchecked } from "./finding.ts";
 
 const NAMES_SHOWN = 8;
 const TEXT_CHARS_MAX = 200;

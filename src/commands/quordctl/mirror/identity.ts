@@ -1,12 +1,10 @@
 /** A cluster's id does not identify it: clusters with the same flags have the same id. */
 import { copyBytes, crc32c, equalBytes } from "../../../common/base/index.ts";
-import type { api } from "../../../wire/proto/index.ts";
+import { type api, BUMP_MIN } from "../../../wire/proto/index.ts";
 import { kv, lease } from "../../../client/core/index.ts";
 import { type Side, unless } from "./side.ts";
 
 const LEASE_SECONDS = 60;
-/** What a restore adds to the revision by default. Writes would take many hours for as much. */
-const BUMP = 1_000_000_000;
 
 /** What the mirror has seen of the source's history, by which it recognizes the source. */
 export class SeenHistory {
@@ -24,7 +22,7 @@ export class SeenHistory {
   /**
    * Goes on with the source at its present `revision`. If that is not the source that was seen,
    * resolves with the evidence. A restore that keeps the id, and bumps the revision by far less
-   * than `BUMP`, may leave none.
+   * than `BUMP_MIN`, may leave none.
    */
   async continueWith(source: Side, revision: number): Promise<string | undefined> {
     const evidence = await this.#contradiction(source, revision);
@@ -41,7 +39,7 @@ export class SeenHistory {
     if (revision < this.#revision)
       return `its revision has gone back from ${this.#revision} to ${revision}`;
     // The bump counts from the snapshot's revision, which is behind the one that was seen.
-    if (this.#revision > 0 && revision - this.#revision > BUMP / 2)
+    if (this.#revision > 0 && revision - this.#revision > BUMP_MIN / 2)
       return `its revision has jumped from ${this.#revision} to ${revision}`;
     const put = this.#newestPut;
     if (put === undefined) return undefined;

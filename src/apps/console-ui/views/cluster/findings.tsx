@@ -1,7 +1,7 @@
 import { Fragment } from "preact";
+import { counted } from "../../../../common/base/index.ts";
 import type { ClusterInfo, FindingInfo } from "../../../console/api/cluster-types.ts";
 import { Badge } from "../../parts/badge.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Icon } from "../../parts/icons.tsx";
 import { Text } from "../../parts/text.tsx";
 

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from "preact";
-import { formatBytes } from "../../../../common/base/index.ts";
+import { counted, formatBytes } from "../../../../common/base/index.ts";
 import type { ClusterInfo, MemberInfo, MemberStatus } from "../../../console/api/cluster-types.ts";
 import { Badge } from "../../parts/badge.tsx";
-import { Bytes, counted, formatNumber } from "../../parts/bytes.tsx";
+import { Bytes, formatNumber } from "../../parts/bytes.tsx";
 import { type Column, Table } from "../../parts/table.tsx";
 import { Text } from "../../parts/text.tsx";
 import { formatSeconds } from "../../parts/time.tsx";

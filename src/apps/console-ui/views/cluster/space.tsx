@@ -2,12 +2,13 @@ import { useEffect, useState } from "preact/hooks";
 import {
   anyTextToBytes,
   bytesToAnyText,
+  counted,
   EMPTY_BYTES,
   formatBytes,
 } from "../../../../common/base/index.ts";
 import type { FolderSpace, MemberInfo, SpaceStep } from "../../../console/api/cluster-types.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
-import { Bytes, counted, formatNumber } from "../../parts/bytes.tsx";
+import { Bytes, formatNumber } from "../../parts/bytes.tsx";
 import { Empty, Failure, Loading, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { type Column, Table } from "../../parts/table.tsx";
 import { Text } from "../../parts/text.tsx";

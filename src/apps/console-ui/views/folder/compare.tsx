@@ -1,11 +1,11 @@
 /** The view Compare: how two folders differ, and the copy of chosen keys from one to the other. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { EMPTY_BYTES, formatBytes } from "../../../../common/base/index.ts";
+import { counted, EMPTY_BYTES, formatBytes } from "../../../../common/base/index.ts";
 import type { Comparison, Difference } from "../../../console/api/folder/folder-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Field } from "../../parts/field.tsx";
 import { Page } from "../../parts/page.tsx";
 import { Pager, useLastLoaded } from "../../parts/pager.tsx";

@@ -6,10 +6,11 @@ import {
   bytesToKey,
   compareBytes,
   concatBytes,
+  counted,
 } from "../../../../common/base/index.ts";
 import type { FolderPage } from "../../../console/api/folder/folder-types.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { useLastLoaded } from "../../parts/pager.tsx";
 import { Empty, Failure, Loaded } from "../../parts/states.tsx";
 import { getJson, type Load, type Problem, useLoad } from "../../shell/api.ts";

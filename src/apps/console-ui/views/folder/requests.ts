@@ -1,7 +1,6 @@
 /** Reads the keys that are to be edited, and saves the edits. */
-import { bytesToKey } from "../../../../common/base/index.ts";
+import { bytesToKey, counted } from "../../../../common/base/index.ts";
 import type { EditJson, RowJson, Saved } from "../../../console/api/folder/folder-types.ts";
-import { counted } from "../../parts/bytes.tsx";
 import { toast } from "../../parts/toast.tsx";
 import { Problem, problemOf, send } from "../../shell/api.ts";
 import { type KeyJson, keyOf, valueOf } from "../../shell/bytes.ts";

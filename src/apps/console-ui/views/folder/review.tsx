@@ -1,10 +1,9 @@
 /** The diff of several edits before their save, and the choice of sides after a conflict. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { bytesToKey, compareBytes, looksSecret } from "../../../../common/base/index.ts";
+import { bytesToKey, compareBytes, counted, looksSecret } from "../../../../common/base/index.ts";
 import { Badge, CHANGE_TONES } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Diff } from "../../parts/diff.tsx";
 import { PreviewedRefusal } from "../../parts/refusal.tsx";

@@ -1,8 +1,8 @@
 /** The table's edits. They belong to the tab, so they outlast a visit to other folders and views. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
+import { counted } from "../../../../common/base/index.ts";
 import { Button } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { draftStore } from "../../shell/drafts.ts";
 import { useStore } from "../../shell/store.ts";
 import { type Edits, type KeyEdit, NO_EDITS, withEdit } from "./edits.ts";

@@ -1,6 +1,5 @@
-import { bytesToKey } from "../../../../common/base/index.ts";
+import { bytesToKey, counted } from "../../../../common/base/index.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Icon } from "../../parts/icons.tsx";
 import { Empty } from "../../parts/states.tsx";
 import { Time } from "../../parts/time.tsx";

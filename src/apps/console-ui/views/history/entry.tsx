@@ -1,7 +1,7 @@
 /** One transaction on the timeline. */
+import { counted } from "../../../../common/base/index.ts";
 import { Badge, CHANGE_TONES } from "../../parts/badge.tsx";
 import { Button, LinkButton } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Icon } from "../../parts/icons.tsx";
 import { Text } from "../../parts/text.tsx";
 import { Time } from "../../parts/time.tsx";

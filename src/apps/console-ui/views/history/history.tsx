@@ -1,9 +1,8 @@
 /** The view History: a timeline or a comparison of some keys, and the rollbacks that begin there. */
 import { Fragment } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { EMPTY_BYTES, equalBytes } from "../../../../common/base/index.ts";
+import { counted, EMPTY_BYTES, equalBytes } from "../../../../common/base/index.ts";
 import { Button } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Page } from "../../parts/page.tsx";
 import { Empty, Notice } from "../../parts/states.tsx";
 import { Tabs } from "../../parts/tabs.tsx";

@@ -1,6 +1,6 @@
 /** The rollback dialog: its preview, the write, and its undo. */
 import { useState } from "preact/hooks";
-import { bytesToKey } from "../../../../common/base/index.ts";
+import { bytesToKey, counted } from "../../../../common/base/index.ts";
 import type {
   UndoChange,
   UndoCounts as Counts,
@@ -9,7 +9,7 @@ import type {
 } from "../../../console/api/undo/undo-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { RefusalNotice } from "../../parts/refusal.tsx";
 import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";

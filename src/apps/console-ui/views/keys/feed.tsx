@@ -1,9 +1,8 @@
 /** A live feed of the changes below a prefix. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { bytesToKey } from "../../../../common/base/index.ts";
+import { bytesToKey, counted } from "../../../../common/base/index.ts";
 import { Badge, type Tone } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Text } from "../../parts/text.tsx";
 import { Time, useNow } from "../../parts/time.tsx";
 import { lost, useLoad } from "../../shell/api.ts";

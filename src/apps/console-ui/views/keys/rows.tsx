@@ -1,8 +1,7 @@
 /** The rows of the tree. They are siblings in the document, and `aria-level` gives their depth. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useMemo, useState } from "preact/hooks";
-import { bytesToAnyText, equalBytes, looksSecret } from "../../../../common/base/index.ts";
-import { counted } from "../../parts/bytes.tsx";
+import { bytesToAnyText, counted, equalBytes, looksSecret } from "../../../../common/base/index.ts";
 import { Icon, type IconName } from "../../parts/icons.tsx";
 import { Mask } from "../../parts/secret.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";

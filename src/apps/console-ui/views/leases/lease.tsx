@@ -1,8 +1,9 @@
 /** One lease: its time, its keys, and the way to revoke it. */
 import { useState } from "preact/hooks";
+import { counted } from "../../../../common/base/index.ts";
 import type { KeyName, LeaseDetails } from "../../../console/api/leases-types.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Facts, Page } from "../../parts/page.tsx";
 import { Pager } from "../../parts/pager.tsx";

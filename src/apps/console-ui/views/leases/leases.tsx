@@ -1,6 +1,7 @@
+import { counted } from "../../../../common/base/index.ts";
 import type { LeaseDetails, LeasesAnswer } from "../../../console/api/leases-types.ts";
 import { Button } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Page } from "../../parts/page.tsx";
 import { Pager } from "../../parts/pager.tsx";
 import { Empty, Loaded } from "../../parts/states.tsx";

@@ -1,7 +1,8 @@
 /** One lock or election: who holds it, and who is next. */
+import { counted } from "../../../../common/base/index.ts";
 import type { Contender, Lock, LockAnswer } from "../../../console/api/leases-types.ts";
 import { Badge } from "../../parts/badge.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Card, Facts, Page } from "../../parts/page.tsx";
 import { Secret } from "../../parts/secret.tsx";
 import { Empty, Loaded, Notice } from "../../parts/states.tsx";

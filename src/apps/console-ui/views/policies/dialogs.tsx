@@ -1,11 +1,16 @@
 /** A policy is written only after a trial, and only if nobody has changed it meanwhile. */
 import { useMemo, useState } from "preact/hooks";
-import { bytesToAnyText, EMPTY_BYTES, isJson, textToBytes } from "../../../../common/base/index.ts";
+import {
+  bytesToAnyText,
+  counted,
+  EMPTY_BYTES,
+  isJson,
+  textToBytes,
+} from "../../../../common/base/index.ts";
 import { readValueFile } from "../../../../wire/key-files/index.ts";
 import { policyKey } from "../../../../wire/policy/index.ts";
 import type { PolicyInfo, PolicyTrial } from "../../../console/api/policies-types.ts";
 import { Button } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Field } from "../../parts/field.tsx";
 import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";

@@ -1,8 +1,13 @@
-import { anyTextToBytes, bytesToAnyText, EMPTY_BYTES } from "../../../../common/base/index.ts";
+import {
+  anyTextToBytes,
+  bytesToAnyText,
+  counted,
+  EMPTY_BYTES,
+} from "../../../../common/base/index.ts";
 import { formatSize } from "../../../../wire/policy/index.ts";
 import type { UsageInfo } from "../../../console/api/policies-types.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Meter } from "../../parts/meter.tsx";
 import { Empty, Loaded, NotInEtcd } from "../../parts/states.tsx";
 import { type Column, Table } from "../../parts/table.tsx";

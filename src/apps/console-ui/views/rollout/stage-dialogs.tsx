@@ -1,6 +1,7 @@
 /** The details of a stage with its diffs, and the confirmation of its abort. */
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { counted } from "../../../../common/base/index.ts";
 import type {
   ChangeInfo,
   ReportedStage,
@@ -8,7 +9,6 @@ import type {
 } from "../../../console/api/rollouts/rollout-types.ts";
 import { Badge, CHANGE_TONES } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Diff } from "../../parts/diff.tsx";
 import { Facts } from "../../parts/page.tsx";

@@ -1,10 +1,10 @@
 /** A notice for each open stage, and for each abort that has ended. */
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { equalBytes } from "../../../../common/base/index.ts";
+import { counted, equalBytes } from "../../../../common/base/index.ts";
 import type { AbortResult, ReportedStage } from "../../../console/api/rollouts/rollout-types.ts";
 import { Button } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Notice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { formatSeconds, Time } from "../../parts/time.tsx";

@@ -1,11 +1,12 @@
 /** What the list of services and the page of one both show. */
+import { counted } from "../../../../common/base/index.ts";
 import type {
   BrokenRecords,
   InstanceState,
   StateCounts,
 } from "../../../console/api/services-types.ts";
 import { Badge } from "../../parts/badge.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Icon } from "../../parts/icons.tsx";
 import { Notice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";

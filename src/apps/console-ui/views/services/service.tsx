@@ -1,12 +1,13 @@
 /** One service: its instances, failing ones first. */
 import { useState } from "preact/hooks";
+import { counted } from "../../../../common/base/index.ts";
 import type {
   InstanceDetails,
   ServiceAnswer,
   StateCounts,
 } from "../../../console/api/services-types.ts";
 import { Button } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Page } from "../../parts/page.tsx";
 import { Filter, Pager } from "../../parts/pager.tsx";
 import { Secret } from "../../parts/secret.tsx";

@@ -1,5 +1,5 @@
+import { counted } from "../../../../common/base/index.ts";
 import type { ServicesAnswer, ServiceSummary } from "../../../console/api/services-types.ts";
-import { counted } from "../../parts/bytes.tsx";
 import { Page } from "../../parts/page.tsx";
 import { Filter, Pager } from "../../parts/pager.tsx";
 import { Empty, Loaded } from "../../parts/states.tsx";

@@ -1,6 +1,6 @@
 /** The view Roles: the list, or one role. */
+import { counted } from "../../../../common/base/index.ts";
 import type { PageJson, RoleJson } from "../../../console/api/users-types.ts";
-import { counted } from "../../parts/bytes.tsx";
 import { Page } from "../../parts/page.tsx";
 import { Empty } from "../../parts/states.tsx";
 import { type Column, Table } from "../../parts/table.tsx";

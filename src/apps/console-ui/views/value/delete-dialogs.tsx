@@ -3,9 +3,10 @@
  * unless the user then confirms it.
  */
 import { useState } from "preact/hooks";
+import { counted } from "../../../../common/base/index.ts";
 import type { PrefixAnswer, Written } from "../../../console/api/value-types.ts";
 import { Button } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Diff } from "../../parts/diff.tsx";
 import { Field } from "../../parts/field.tsx";

@@ -1,8 +1,7 @@
 import { useState } from "preact/hooks";
-import { bytesToAnyText } from "../../../../common/base/index.ts";
+import { bytesToAnyText, counted } from "../../../../common/base/index.ts";
 import type { ExportAnswer } from "../../../console/api/value-types.ts";
 import { Button, CopyButton } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Loaded, Notice } from "../../parts/states.tsx";
 import { Tabs } from "../../parts/tabs.tsx";

@@ -1,10 +1,10 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { equalBytes } from "../../../../common/base/index.ts";
+import { counted, equalBytes } from "../../../../common/base/index.ts";
 import type { ImportChange, ImportPreview, Written } from "../../../console/api/value-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
-import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { formatNumber } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Diff } from "../../parts/diff.tsx";
 import { Field } from "../../parts/field.tsx";

@@ -1,8 +1,7 @@
 /** A rename is one transaction, and never replaces a key that exists. */
-import { anyTextToBytes, equalBytes } from "../../../../common/base/index.ts";
+import { anyTextToBytes, counted, equalBytes } from "../../../../common/base/index.ts";
 import type { PrefixAnswer, Written } from "../../../console/api/value-types.ts";
 import { Button } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { PreviewedRefusal } from "../../parts/refusal.tsx";
 import { Loaded, ProblemNotice } from "../../parts/states.tsx";

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
+import { counted } from "../../../../common/base/index.ts";
 import type { Undone } from "../../../console/api/undo/undo-types.ts";
 import { Button } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { toast } from "../../parts/toast.tsx";
 import { problemOf, send } from "../../shell/api.ts";
