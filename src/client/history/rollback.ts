@@ -108,17 +108,15 @@ export async function rollBack(source: Source, query: RollbackQuery): Promise<Ro
 }
 
 /**
- * A dry run. Resolves with undefined if the server lacks the method, or is a member of 1.x, whose
- * rollback deletes held locks. Only such a member sends `hasLease`. It also does if the range lacks
- * file records that have to be written.
+ * A dry run. Resolves with undefined if the server lacks the method, or if file records outside the
+ * range have to be written.
  */
 async function planAtServer(
   source: Source,
   query: RollbackQuery,
 ): Promise<api.RollbackResponse | undefined> {
   const answer = await ifImplemented(source.call(DRY_RUN, { ...requestOf(query), dryRun: true }));
-  if (answer === undefined || answer.hasLease !== undefined) return undefined;
-  if (answer.skipped.length > 0) return answer;
+  if (answer === undefined || answer.skipped.length > 0) return answer;
   const records = await changedRecords(source, { ...query, seen: answer.header.revision });
   return records.length === 0 ? answer : undefined;
 }

@@ -1453,7 +1453,6 @@ export type RollbackResponse = {
   updated: number;
   deleted: number;
   skipped: Uint8Array[];
-  hasLease: boolean | undefined;
   refusal: string;
   refusalCode: number;
 };
@@ -1464,7 +1463,6 @@ export const RollbackResponse: Schema<RollbackResponse> = message("quordpb.Rollb
   updated: int64(4),
   deleted: int64(5),
   skipped: many(bytes(6)),
-  has_lease: oneof("leases", bool(7)),
   refusal: string(8),
   refusal_code: int64(9),
 });
