@@ -17,7 +17,6 @@ export {
   haveSameChanges,
   type ImportCounts,
   type Plan,
-  pairsBelow,
   planImport,
 } from "./import-plan.ts";
 export { type ImportQuery, planQuery } from "./import-query.ts";
