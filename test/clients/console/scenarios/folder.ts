@@ -233,7 +233,7 @@ export const scenarios: Scenarios = {
     await page.getByRole("heading", { name: "bits/c/go.sh" }).waitFor();
     await expectKeys("bits/a/run.sh", { ".bak": "old" });
     await expectKeys("bits/c/", script("go.sh"));
-    await button(page, "Delete").click();
+    await button(page, "Delete the key").click();
     await button(page.getByRole("dialog"), "Delete").click();
     await page.getByText("Deleted the key").waitFor();
     await expectKeys("bits/c/", {});
