@@ -50,7 +50,6 @@ import { Slicer } from "./work/slices.ts";
 import { OpenImages } from "./space/open-images.ts";
 import { QuotaAlarm } from "./storage/quota-alarm.ts";
 import { SpaceGauge } from "./space/space-gauge.ts";
-import { SpaceWaiters } from "./space/space-waiters.ts";
 import { StateComparer } from "./checks/state-comparer.ts";
 import { StateHistory } from "./checks/state-history.ts";
 import { StorageLogger } from "./storage/storage-logger.ts";
@@ -129,8 +128,7 @@ interface StorageParts {
 
 /** Parts that remove history when space is short. */
 interface SpaceParts {
-  readonly lowSpaceCompactor: LowSpaceCompactor;
-  readonly spaceWaiters: SpaceWaiters;
+  readonly lowSpace: LowSpaceCompactor;
 }
 
 /** Parts for the members and the version of the cluster. */
@@ -364,8 +362,7 @@ function newStorageParts(
 }
 
 function newSpaceParts(base: Base, { space, maintenance }: StorageParts): SpaceParts {
-  const { holdings, members, quota, store } = base.state;
-  const isReplica = (): boolean => base.roleOf(base.memberId) === "replica";
+  const { holdings, members } = base.state;
   const spawn = (work: Promise<unknown>): void => base.spawn(work.catch(unlessStopped(base)));
   const machine = new MachineLimits({
     ...base,
@@ -378,31 +375,22 @@ function newSpaceParts(base: Base, { space, maintenance }: StorageParts): SpaceP
     // A member publishes its client URLs through the log, after all that it has to catch up with.
     hasJoined: () => (members.get(base.memberId)?.clientUrls.length ?? 0) > 0,
   });
-  const compactor = new LowSpaceCompactor({
+  const lowSpace = new LowSpaceCompactor({
     ...base,
-    ...compactingOptions(base),
+    compact: compactingOptions(base).compact,
     spawn,
     space,
-    store,
     machine,
     maintenance,
     clusterQuota: new ClusterQuota({ ...base, space }),
     role: () => {
-      if (isReplica()) return "replica";
+      if (base.roleOf(base.memberId) === "replica") return "replica";
       return base.leadership.isOwn ? "leader" : "follower";
     },
-    release: (hopelessCost) => spaceWaiters.release(hopelessCost),
     // Writes depend on this work, so it must not queue behind lists.
     runSlices: (slices) => base.promptSlicer.run(slices),
   });
-  const spaceWaiters: SpaceWaiters = new SpaceWaiters({
-    ...base,
-    quota,
-    space,
-    compactor,
-    isReplica,
-  });
-  return { lowSpaceCompactor: compactor, spaceWaiters };
+  return { lowSpace };
 }
 
 /** The options that all parts share which propose compactions. */

@@ -33,7 +33,7 @@ import { startSchedule } from "./schedule.ts";
 import { Overtime } from "./work/overtime.ts";
 import type { Slicer } from "./work/slices.ts";
 import type { SpaceGauge } from "./space/space-gauge.ts";
-import type { SpaceWaiters } from "./space/space-waiters.ts";
+import type { LowSpaceCompactor } from "./space/low-space-compactor.ts";
 import type { QuotaAlarm } from "./storage/quota-alarm.ts";
 import type { StorageLogger } from "./storage/storage-logger.ts";
 import type { VersionMonitor } from "./membership/version-monitor.ts";
@@ -65,7 +65,7 @@ export class Member {
   readonly renewals: LeaseRenewals;
   readonly quotaAlarm: QuotaAlarm;
   readonly space: Pick<SpaceGauge, "noteFullShare" | "quota">;
-  readonly spaceWaiters: SpaceWaiters;
+  readonly lowSpace: LowSpaceCompactor;
   readonly #loop: RaftLoop;
   readonly #reads: LinearizableReads;
   readonly #parts: Parts;
@@ -89,7 +89,7 @@ export class Member {
     this.renewals = parts.renewals;
     this.quotaAlarm = parts.quotaAlarm;
     this.space = parts.space;
-    this.spaceWaiters = parts.spaceWaiters;
+    this.lowSpace = parts.lowSpace;
     this.#loop = parts.loop;
     this.#reads = parts.reads;
     this.#parts = parts;

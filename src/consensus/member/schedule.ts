@@ -32,12 +32,12 @@ export function startSchedule(parts: Parts): void {
   every(SAMPLE_MS, () => {
     parts.space.sample();
     parts.images.makeRoom();
-    parts.spaceWaiters.release();
+    parts.lowSpace.release();
   });
   if (autoDisarmNoSpace) every(QUOTA_CHECK_MS, () => quotaAlarm.check());
   if (context.verifyIntervalMs > 0) startScrubber(context);
   if (context.autoCompactionRetention > 0) startAutoCompactor(parts);
-  if (context.compactsOnLowSpace) parts.lowSpaceCompactor.start();
+  if (context.compactsOnLowSpace) parts.lowSpace.start();
   startCorruptionChecks(parts);
   parts.comparer.start();
   versions.start();

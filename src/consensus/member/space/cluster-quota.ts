@@ -17,21 +17,17 @@ export interface ClusterQuotaOptions {
   readonly logger: BasicLogger;
 }
 
-interface Peer {
-  /** Its last answer, which is 0 if it runs etcd. */
-  quotaBytes?: number;
-  askedAt: number;
-  /** The first request, which may have failed. */
-  readonly firstAsked: Promise<void>;
-}
-
 /**
  * Makes this member go by the largest quota among the voters. Each member stores all that the
  * others accept, so a smaller quota could only cost the cluster its history, or refuse writes.
  */
 export class ClusterQuota {
   readonly #options: ClusterQuotaOptions;
-  readonly #peers = new Map<bigint, Peer>();
+  /** The last answer of each voter, which is 0 if it runs etcd. */
+  readonly #told = new Map<bigint, number>();
+  /** The first request to each voter, which may have failed. */
+  readonly #firstAsked = new Map<bigint, Promise<void>>();
+  #askedAt = -Infinity;
   #hasWarned = false;
 
   constructor(options: ClusterQuotaOptions) {
@@ -40,13 +36,20 @@ export class ClusterQuota {
 
   /** Resolves when each connected voter has been asked at least once, if the store is large. */
   async update(): Promise<void> {
-    const { memberId, state, space, network } = this.#options;
+    const { memberId, state, space, network, time, spawn } = this.#options;
     const { quota, members } = state;
-    if (space.fileBytes < ASKING_SHARE * quota.configuredBytes && this.#peers.size === 0) return;
+    if (space.fileBytes < ASKING_SHARE * quota.configuredBytes && this.#firstAsked.size === 0)
+      return;
     const voters = members.list().filter(({ id, isLearner }) => id !== memberId && !isLearner);
     const connected = voters.filter(({ id }) => network.activeSince(id) !== undefined);
-    await Promise.all(connected.map(({ id }) => this.#refreshed(id).firstAsked));
-    quota.peerBytes = Math.max(0, ...voters.map(({ id }) => this.#peers.get(id)?.quotaBytes ?? 0));
+    const isDue = time.now() - this.#askedAt >= ASK_INTERVAL_MS;
+    if (isDue) this.#askedAt = time.now();
+    for (const { id } of connected) {
+      if (!this.#firstAsked.has(id)) this.#firstAsked.set(id, this.#ask(id));
+      else if (isDue) spawn(this.#ask(id));
+    }
+    await Promise.all(connected.map(({ id }) => this.#firstAsked.get(id)!));
+    quota.peerBytes = Math.max(0, ...voters.map(({ id }) => this.#told.get(id) ?? 0));
     this.#followLeader();
     this.#warnOfSmallQuota();
   }
@@ -56,27 +59,15 @@ export class ClusterQuota {
     const { state, leadership } = this.#options;
     const { quota } = state;
     if (leadership.leader === 0n) return;
-    const isUntold = this.#peers.get(leadership.leader)?.quotaBytes === 0;
+    const isUntold = this.#told.get(leadership.leader) === 0;
     if (quota.isLeftToLeader && !isUntold)
       quota.earlierBytes = Math.max(quota.earlierBytes, untoldQuota(state));
     quota.isLeftToLeader = isUntold;
   }
 
-  #refreshed(id: bigint): Peer {
-    const { time, spawn } = this.#options;
-    const peer = this.#peers.getOrInsertComputed(id, () => {
-      return { askedAt: time.now(), firstAsked: this.#ask(id) };
-    });
-    if (time.now() - peer.askedAt >= ASK_INTERVAL_MS) {
-      peer.askedAt = time.now();
-      spawn(this.#ask(id));
-    }
-    return peer;
-  }
-
   async #ask(id: bigint): Promise<void> {
     const reply = await this.#options.network.version(id);
-    if (reply.kind === "value") this.#peers.get(id)!.quotaBytes = reply.value.quotaBytes ?? 0;
+    if (reply.kind === "value") this.#told.set(id, reply.value.quotaBytes ?? 0);
   }
 
   #warnOfSmallQuota(): void {

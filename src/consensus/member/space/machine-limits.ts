@@ -18,7 +18,7 @@ const START_SHARE = 0.9;
 const LARGE_DISK_CHECKS = 2000 / SAMPLE_MS;
 
 export interface MachineLimitsOptions {
-  readonly space: Pick<SpaceGauge, "quota" | "fileBytes" | "comingBytes">;
+  readonly space: Pick<SpaceGauge, "quota" | "fileBytes" | "writes">;
   readonly diskSpace: () => Promise<DiskSpace | undefined>;
   readonly memory: () => Limit;
   /** False while a new member takes over the store of the cluster. */
@@ -46,8 +46,8 @@ export class MachineLimits {
   async measure(): Promise<void> {
     const { space, diskSpace } = this.#options;
     const isLarge = space.quota.historyBytes < CAUSE_SHARE * (this.#disk?.totalBytes ?? 0);
-    if ((isLarge && ++this.#checksSinceMeasured < LARGE_DISK_CHECKS) || space.comingBytes === 0)
-      return;
+    const isDue = !isLarge || ++this.#checksSinceMeasured >= LARGE_DISK_CHECKS;
+    if (!isDue || space.writes.comingBytes === 0) return;
     this.#checksSinceMeasured = 0;
     const disk = await diskSpace();
     if (disk === undefined) return;

@@ -25,6 +25,13 @@ export interface SpaceGaugeOptions {
   readonly compactsOnLowSpace: boolean;
 }
 
+/** A write that waits for space. `deadline` is a time of the member's clock. */
+interface Waiter {
+  readonly cost: number;
+  readonly deadline: number;
+  readonly resolve: (hasSpace: boolean) => void;
+}
+
 /** How much of the quota is left. Sizes are in bytes, as of the newest commit of the page file. */
 export class SpaceGauge {
   readonly #options: SpaceGaugeOptions;
@@ -32,19 +39,17 @@ export class SpaceGauge {
   #growthBytes = 0;
   /** The store at the latest sample. */
   #stored = { revision: 0, currentBytes: Infinity, putBytes: Infinity };
-  /** What the puts between the last two samples have added, and the revision before them. */
-  #written = { bytes: 0, afterRevision: 0 };
   /**
    * Revisions of the last hour, oldest first, and when this member had them. No wall clock takes
    * part, so no jump of one costs history. For an hour after a start, no revision is old.
    */
   readonly #marks: { readonly revision: number; readonly atMs: number }[] = [];
-  #oldRevision = 0;
-  #fullShareRevision = 0;
-  /** Whether the latest puts have mostly added new keys. */
-  addsKeys = false;
-  /** The cost of the oldest write that waits for space; 0 if none waits. `SpaceWaiters` sets it. */
-  awaitedBytes = 0;
+  /** As in `Situation`. `comingBytes` is 0 as soon as puts pause. */
+  readonly writes = { comingBytes: 0, addsKeys: false };
+  /** As in `Situation`. */
+  readonly revisions = { old: 0, beforeWrites: 0, beforeFullShare: 0 };
+  /** Oldest first. The callers of `LowSpaceCompactor.wait` bound their number. */
+  readonly waiters = new Set<Waiter>();
 
   constructor(options: SpaceGaugeOptions) {
     this.#options = options;
@@ -80,11 +85,6 @@ export class SpaceGauge {
     return this.#growthBytes;
   }
 
-  /** What writes would add in `COMING_MS` at their present pace. It is 0 as soon as they pause. */
-  get comingBytes(): number {
-    return Math.min(this.#written.bytes / SAMPLE_MS, this.#growthBytes / 1000) * COMING_MS;
-  }
-
   get quota(): Limit {
     const { currentBytes, historyBytes } = this.#options.state.store;
     // The history has its part of the unused ends of pages, which at most double a record.
@@ -93,22 +93,18 @@ export class SpaceGauge {
     return { limitBytes, usedBytes, historyBytes: factor * historyBytes };
   }
 
-  get revisions(): Omit<Situation["revisions"], "exhausted"> {
-    return {
-      old: this.#oldRevision,
-      beforeWrites: this.#written.afterRevision,
-      beforeFullShare: this.#fullShareRevision,
-      current: this.#options.state.store.currentRevision,
-    };
-  }
-
   /** Call this for a write that exceeds its user's fair share, or nearly does. */
   noteFullShare(): void {
-    this.#fullShareRevision = this.#options.state.store.currentRevision;
+    this.revisions.beforeFullShare = this.#options.state.store.currentRevision;
+  }
+
+  /** The cost of the oldest write that waits for space; 0 if none waits. */
+  get awaitedBytes(): number {
+    return this.waiters.values().next().value?.cost ?? 0;
   }
 
   get isAwaited(): boolean {
-    return this.awaitedBytes > 0;
+    return this.waiters.size > 0;
   }
 
   /** Whether any member has raised the alarm NOSPACE. */
@@ -163,8 +159,9 @@ export class SpaceGauge {
     const { currentRevision: revision, currentBytes, counters } = this.#options.state.store;
     const putBytes = counters.putBytes + RECORD_BYTES * counters.puts;
     const bytes = Math.max(0, putBytes - this.#stored.putBytes);
-    if (bytes > 0) this.addsKeys = currentBytes - this.#stored.currentBytes > bytes / 2;
-    this.#written = { bytes, afterRevision: this.#stored.revision };
+    if (bytes > 0) this.writes.addsKeys = currentBytes - this.#stored.currentBytes > bytes / 2;
+    this.writes.comingBytes = Math.min(bytes / SAMPLE_MS, this.#growthBytes / 1000) * COMING_MS;
+    this.revisions.beforeWrites = this.#stored.revision;
     this.#stored = { revision, currentBytes, putBytes };
   }
 
@@ -173,6 +170,6 @@ export class SpaceGauge {
     if (atMs - (this.#marks.at(-1)?.atMs ?? -Infinity) < AGE.stepMs) return;
     this.#marks.push({ revision: this.#stored.revision, atMs });
     while (atMs - this.#marks[0]!.atMs >= AGE.oldMs)
-      this.#oldRevision = this.#marks.shift()!.revision;
+      this.revisions.old = this.#marks.shift()!.revision;
   }
 }

@@ -29,7 +29,7 @@ export function submit(
 }
 
 function refuse({ member }: HandlerContext, { call }: Write, refusal: Failure): void {
-  if (refusal !== OVER_QUOTA || !member.spaceWaiters.needsAlarm) return call.fail(refusal);
+  if (refusal !== OVER_QUOTA || !member.lowSpace.needsAlarm) return call.fail(refusal);
   // The alarm comes first, so that the client finds it when it looks.
   member.spawn(member.quotaAlarm.raise().then(() => call.fail(refusal)));
 }
@@ -39,7 +39,7 @@ function grantWhenSpace(context: HandlerContext, write: Write, waiter: TracedWai
   const { member, guard } = context;
   const place = { call: write.call, user: write.identity!.user, bytes: write.request.length };
   if (!guard.order.join(place)) return write.call.fail(fail("tooManyRequests"));
-  const waiting = member.spaceWaiters.wait(write.cost).then((hasSpace) => {
+  const waiting = member.lowSpace.wait(write.cost).then((hasSpace) => {
     guard.order.leave(place);
     if (!write.call.isOpen) return;
     if (hasSpace) propose(context, write, context.authorizer.identify(write.call.caller), waiter);

@@ -32,10 +32,10 @@ function share(write: Write, context: HandlerContext): Failure | undefined {
 function quota(write: Write, context: HandlerContext): Failure | undefined {
   const { cost, call } = write;
   if (context.state.quota.hasSpace(cost)) return undefined;
-  const { spaceWaiters } = context.member;
+  const { lowSpace } = context.member;
   // The proposal would refuse it too, but only after history has been removed for it.
-  if (spaceWaiters.isOpen && isTooLarge(write, context)) return fail("requestTooLarge");
-  const canWait = call.isPreview ? spaceWaiters.wouldGetSpace(cost) : spaceWaiters.isOpen;
+  if (lowSpace.canWait && isTooLarge(write, context)) return fail("requestTooLarge");
+  const canWait = call.isPreview ? lowSpace.wouldGetSpace(cost) : lowSpace.canWait;
   return canWait ? undefined : OVER_QUOTA;
 }
 

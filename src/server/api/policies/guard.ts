@@ -314,7 +314,7 @@ export class PolicyGuard {
   #waitForSpace(write: Write, progress: Progress): void {
     if (!this.#keepsPlace(write)) return this.#refuse(write, fail("tooManyRequests"));
     const { member } = this.#context;
-    const waiting = member.spaceWaiters.wait(write.operation.cost).then((hasSpace) => {
+    const waiting = member.lowSpace.wait(write.operation.cost).then((hasSpace) => {
       if (!write.call.isOpen) return;
       if (hasSpace) return this.#examineWhenFirst(write, progress);
       this.order.leave(write);
