@@ -33,7 +33,14 @@ import { aborted, interrupts } from "../interrupts.ts";
 import { isYes } from "../line-reader.ts";
 import { reasonOf } from "../rollback/failures.ts";
 import { Display } from "./display.ts";
-import { deletedAdvice, endedAdvice, endingOf, type Phase, stateLines } from "./endings.ts";
+import {
+  deletedAdvice,
+  endedAdvice,
+  endingOf,
+  type Phase,
+  phaseAfter,
+  stateLines,
+} from "./endings.ts";
 import { earlierFiles, readFiles, type Wanted } from "./files.ts";
 import { keptAdvice, keptKeys, leftOutLines } from "./folder/notes.ts";
 import { counted, fail, oneLine, say } from "./messages.ts";
@@ -202,8 +209,7 @@ class Session {
   }
 
   #note(event: DeployEvent): void {
-    if (event.kind === "failed" || event.kind === "overtaken") this.#phase = { kind: "undoing" };
-    if (event.kind === "committed") this.#phase = event;
+    this.#phase = phaseAfter(event) ?? this.#phase;
     this.#display.show(event);
   }
 

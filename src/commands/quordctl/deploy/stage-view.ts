@@ -14,7 +14,7 @@ import {
 import type { Ctl } from "../ctl.ts";
 import { readableTime } from "../printers/age.ts";
 import { fileChangesOf, fileKeysOf, modeLines } from "./file-changes.ts";
-import { counted, namesOf, oneLine, problemLines, stageWays } from "./messages.ts";
+import { counted, halfWrittenWays, namesOf, oneLine, problemLines, stageWays } from "./messages.ts";
 
 /** The list of machines should not scroll away. `deploy --continue --dry-run` shows all lines. */
 const DIFF_LINES_MAX = 40;
@@ -23,6 +23,7 @@ const TAMPERED = "(somebody has changed or deleted the staged file)";
 export interface ShownStage {
   readonly stage: Stage;
   readonly overtaken?: readonly string[] | undefined;
+  readonly isHalfWritten?: boolean | undefined;
   /** The machines on which the staged values have failed, if that is known. */
   readonly failures?: readonly Problem[] | undefined;
   /** Undefined if the values are left out. */
@@ -41,6 +42,8 @@ export function stageSentences(shown: ShownStage): [string, ...string[]] {
   const isFolder = stage.name.endsWith("/");
   const facts = [
     isFolder && `It changes: ${namesOf(changedKeysOf(stage))}`,
+    stage.parts?.kind === "storing" && "It does not have all its files yet.",
+    shown.isHalfWritten === true && "It has changed only some of its keys.",
     stage.note !== undefined && `Its note: ${oneLine(stage.note)}`,
     `${isFolder ? "Its files are" : "Its file is"} for: ${machinesOf(stage)}`,
     ...problemLines(failures).map((line) => `It has failed on ${line}`),
@@ -51,7 +54,11 @@ export function stageSentences(shown: ShownStage): [string, ...string[]] {
   return [what, ...facts.filter((fact) => fact !== false)];
 }
 
-export function waysOutOf(ctl: Ctl, { stage, overtaken = [] }: ShownStage): string[] {
+export function waysOutOf(
+  ctl: Ctl,
+  { stage, overtaken = [], isHalfWritten }: ShownStage,
+): string[] {
+  if (isHalfWritten) return halfWrittenWays(ctl, stage.name);
   const isUndoing = stage.failure !== undefined || overtaken.length > 0;
   return stageWays(ctl, stage.name, { isUndoing });
 }
@@ -69,7 +76,7 @@ export function stagesTable(stages: readonly ShownStage[]): Table {
   return { header: ["open stage", "age", "machines", "being undone"], rows };
 }
 
-export function stageJson({ stage, overtaken, failures, diff }: ShownStage): object {
+export function stageJson({ stage, overtaken, isHalfWritten, failures, diff }: ShownStage): object {
   const { name, changes, note, openedAt, batches, failure } = stage;
   return {
     key: name,
@@ -79,6 +86,7 @@ export function stageJson({ stage, overtaken, failures, diff }: ShownStage): obj
     note,
     machines: batches.flat(),
     overtaken,
+    halfWritten: isHalfWritten,
     failures,
     failure,
     diff,
