@@ -533,6 +533,22 @@ test("a new empty file passes, as do templates and JSON that is known to have co
   assertHas(await deploy("--dry-run"), "3 Error:", ...refusal);
 });
 
+test("the plan counts ignored files, and their keys are named and not pruned", async (t) => {
+  const { deploy, client, dir } = await startFolder(t);
+  const ignored = { "gone.conf": "secret", "certs/job.key": "secret" };
+  repositoryOf({ ".gitignore": "gone.conf\ncerts/" }, ignored, dir);
+  for (const name of ["certs/job.key", "certs/deleted", "a.md"])
+    await client.put(`shop/${name}`, "x");
+  const kept = ["shop/a.md", "shop/certs/job.key", "shop/gone.conf"];
+  const [plan] = (await deploy("--exclude=*.md --dry-run -w=json")).match(/\{"event":"plan".*/)!;
+  assert.deepEqual(JSON.parse(plan).kept, kept);
+  const shown = await deploy("--exclude=*.md --hold=1s --yes");
+  assertHas(shown, "0 ", "ignored by Git (1 folder, 1 file): certs/, gone.conf", kept.join(", "));
+  for (const key of kept) assert.equal((await client.get(key))?.text, "x");
+  assert.equal(await client.get("shop/certs/deleted"), undefined);
+  assertHas(await deploy("--include=*.conf --dry-run"), "0 ", "changed shop/gone.conf");
+});
+
 test("a build's output in a folder that Git only keeps is not taken for an empty folder", async (t) => {
   const { said } = await startFolder(t);
   const dir = repositoryOf({ "out/.gitignore": "*\n!.gitignore" }, { "out/a.conf": "x" });

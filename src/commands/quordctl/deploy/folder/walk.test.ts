@@ -51,6 +51,7 @@ test("a repository gives what it tracks or would add, and nothing that it ignore
     { ".env": "", "certs/job": "", "new/a": "", "new/b.key": "", "new/a~": "", "empty/": "" },
   );
   writeTree(dir, { ".git/info/exclude": "mine/", "mine/a": "", "mine/b": "" });
+  writeTree(dir, { "new/.git/": "" });
   rmSync(join(dir, "gone"));
   const ignored = [".env", "certs/job", "new/b.key", "mine/"].map((path) => `${path} (ignored)`);
   const taken = [".gitignore", "test.key", "certs/ca", "a.bak", "new/a"];

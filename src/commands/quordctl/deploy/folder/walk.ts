@@ -121,11 +121,12 @@ class Walk {
   #enter(place: Place, { hasGit }: { hasGit: boolean }): Place {
     const { repository, real } = place;
     if (place.path === "") return place;
-    if (!hasGit) {
+    const own = hasGit ? this.#root.repositories.at(real) : undefined;
+    if (own === undefined) {
       const isCopiedSubmodule = repository?.entryOf(real)?.kind === "submodule";
       return isCopiedSubmodule ? { ...place, repository: undefined } : place;
     }
-    const nested = { ...place, repository: this.#root.repositories.at(real) };
+    const nested = { ...place, repository: own };
     this.#checkSparse(nested);
     return nested;
   }
