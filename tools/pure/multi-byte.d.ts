@@ -1,4 +1,5 @@
 /** Stands in for the types of `@exodus/bytes/multi-byte.js`, which would bring in Node's types. */
 export function createMultibyteDecoder(
   encoding: string,
-): (bytes: Uint8Array, stream?: boolean) => string;
+  loose?: boolean,
+): (bytes: Uint8Array) => string;

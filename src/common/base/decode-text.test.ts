@@ -21,7 +21,7 @@ test("a file is in UTF-8, in UTF-16 with a mark, or in the named encoding", () =
 test("other bytes are refused with the file and the place, and without the content", () => {
   for (const [bytes, problem] of [
     [latin1("a\r\nb\rc\ngr\xfcn"), "line 4, column 3: the file is not in UTF-8"],
-    [latin1("\xef\xbf\xbd\nab\xfc"), "line 2, column 3: the file is not in UTF-8"],
+    [latin1("\xef\xbf\xbd\nab\xfc"), "line 1, column 1: the file is not in UTF-8"],
     [latin1("\xef\xbb\xbfa\xe2\x82b"), "line 1, column 2: the file is not in UTF-8"],
     [Buffer.from("😀ü").subarray(0, -1), "line 1, column 2: the file is not in UTF-8"],
     [utf16("\ufeffa\n\ud800b"), "line 2, column 1: the file is not in UTF-16LE"],

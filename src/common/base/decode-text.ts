@@ -24,8 +24,8 @@ export class DecodeError extends Error {
   }
 }
 
-/** Throws for invalid bytes. With `isPartial`, an unfinished character at the end is left out. */
-type Decode = (bytes: Uint8Array, isPartial: boolean) => string;
+/** With `fatal`, it throws for invalid bytes. Without, it gives U+FFFD for them. */
+type Decode = (bytes: Uint8Array, options: { readonly fatal: boolean }) => string;
 
 interface DecodeOptions {
   /** The name with which an error's message begins. */
@@ -52,9 +52,10 @@ export function decodeText(
   const wrongEncoding = `the file is not in ${encoding.toUpperCase()}`;
   let text: string;
   try {
-    text = decode(bytes, false);
+    text = decode(bytes, { fatal: true });
   } catch {
-    return fail(textBeforeError(bytes, decode), wrongEncoding);
+    // The decoder's error has no position. A U+FFFD of the file itself marks damaged text too.
+    return fail(decode(bytes, { fatal: false }).split("\uFFFD", 1)[0]!, wrongEncoding);
   }
   const invalidAt = invalid === undefined ? -1 : text.search(invalid);
   if (invalidAt >= 0) fail(text.slice(0, invalidAt), wrongEncoding);
@@ -64,24 +65,7 @@ export function decodeText(
 }
 
 function builtIn(encoding: string): Decode {
-  return (bytes, stream) => new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream });
-}
-
-/** The decoder's error has no position, so this bisects for the longest beginning that decodes. */
-function textBeforeError(bytes: Uint8Array, decode: Decode): string {
-  let text = "";
-  let validLength = 0;
-  let invalidLength = bytes.length + 1;
-  while (invalidLength - validLength > 1) {
-    const length = Math.floor((validLength + invalidLength) / 2);
-    try {
-      text = decode(bytes.subarray(0, length), true);
-      validLength = length;
-    } catch {
-      invalidLength = length;
-    }
-  }
-  return text;
+  return (bytes, options) => new TextDecoder(encoding, options).decode(bytes);
 }
 
 /** The line and the column of the character that follows `text`. */

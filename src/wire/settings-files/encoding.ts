@@ -83,8 +83,8 @@ export function transcode(bytes: Uint8Array, encoding: string, findings: Finding
 function decodeAs(encoding: string, bytes: Uint8Array): string {
   const name = standardName(encoding);
   const hasAllOfUnicode = name.startsWith("utf-") || name === "gb18030";
-  const decode = (part: Uint8Array, isPartial: boolean): string =>
-    createMultibyteDecoder(name)(part, isPartial);
+  const decode = (file: Uint8Array, { fatal }: { fatal: boolean }): string =>
+    createMultibyteDecoder(name, !fatal)(file);
   try {
     return decodeText(bytes, {
       encoding,

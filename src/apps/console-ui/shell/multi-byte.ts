@@ -12,11 +12,11 @@ const MENDED: Readonly<Record<string, string>> = {
   "\xb3\udf0c": "\xea\u030c",
 };
 
-/** The function throws for bytes that are not in the encoding. With `stream`, more bytes may follow. */
+/** The function throws for bytes that are not in the encoding, or with `loose` gives U+FFFD. */
 export function createMultibyteDecoder(
   encoding: string,
-): (bytes: Uint8Array, stream?: boolean) => string {
-  const decoder = new TextDecoder(encoding, { fatal: true });
-  return (bytes, stream = false) =>
-    decoder.decode(bytes, { stream }).replace(BROKEN_PAIRS, (pair) => MENDED[pair]!);
+  loose = false,
+): (bytes: Uint8Array) => string {
+  const decoder = new TextDecoder(encoding, { fatal: !loose });
+  return (bytes) => decoder.decode(bytes).replace(BROKEN_PAIRS, (pair) => MENDED[pair]!);
 }
