@@ -186,6 +186,15 @@ serverTest("a shared stream gets each refusal as a compaction, and no history", 
   }
 });
 
+serverTest("a refused watch of a shared stream keeps nothing, not even its id", async (it) => {
+  await it.enableAuth();
+  const request = { key, ...PROXIED, watchId: 7 };
+  const { call, seen } = watch(it.leader, { metadata: GO }, request);
+  call.write({ createRequest: request });
+  await it.sleep(50);
+  assert.match(seen().join("\n"), /^7: .*user name is empty\n7: .*user name is empty$/);
+});
+
 serverTest("a new password ends the watches of tokens only", async ({ leader, enableAuth }) => {
   await enableAuth();
   const watches = [watch(leader, await logIn(leader, "owner")), watch(leader, OWNER)];

@@ -18,6 +18,7 @@ import type {
   WatchSink,
   WatchStream,
 } from "../../../storage/mvcc/index.ts";
+import { BUMPED_REVISION_MAX } from "../../../state/apply/index.ts";
 import type { WatchPermit, Withdrawal } from "../access/watch-permits.ts";
 import type { WatchAccount } from "../shares/watch-accounts.ts";
 import { watchSpan } from "../stats/spans.ts";
@@ -32,6 +33,17 @@ const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 const FIRST_KEY = Uint8Array.of(0);
 /** The watch id in responses that concern no particular watch. */
 const NO_WATCH_ID = -1n;
+/** The lowest revision that counts as one from a restore, which begins at trillions. */
+const RESTORED_REVISION_MIN = 1e12;
+/** More than a member lags: the revisions of five minutes of puts at its highest rate. */
+const LAG_REVISIONS_MAX = 1e7;
+/**
+ * The revision in the header that ends a watch of etcd's grpc-proxy. The proxy keeps an ended watch
+ * until its last client has cancelled, and lets it serve each new watch of the range that is not
+ * behind its last header. Those would stay silent (etcd #10650), so the header is ahead of all
+ * watches. A client that resumes after this revision meets `isOfLostHistory`.
+ */
+const UNREACHED_REVISION = BUMPED_REVISION_MAX - 1;
 
 /** etcd's reasons for refusing a watch. */
 export const WATCH_REFUSALS: Record<WatchRefusal, string> = {
@@ -48,7 +60,7 @@ export class WatchCall implements WatchSink {
   readonly #account: WatchAccount;
   readonly #permit: WatchPermit;
   readonly #periodMs: number;
-  /** The ids of withdrawn watches, until the client cancels them too. */
+  /** The ids of the watches that `#end` has ended, until the client cancels them too. */
   #withdrawn: Set<bigint> | undefined;
   /**
    * False once it is certain that the client is not etcd's grpc-proxy, which asks for previous
@@ -108,7 +120,8 @@ export class WatchCall implements WatchSink {
 
   compacted(watcher: Watcher, compactRevision: number): boolean {
     this.#endSpan(watcher.id);
-    return this.#sendControl(0, { watchId: watcher.id, canceled: true, compactRevision });
+    const revision = this.#mayBeProxy ? UNREACHED_REVISION : 0;
+    return this.#sendControl(revision, { watchId: watcher.id, canceled: true, compactRevision });
   }
 
   progress(watcher: Watcher | undefined, revision: number): boolean {
@@ -143,20 +156,30 @@ export class WatchCall implements WatchSink {
     this.#mayBeProxy &&= request.prevKv && request.progressNotify;
     // etcd #20707: a watch from a negative revision would never reach its start.
     if (request.startRevision < 0) return this.#replyRefused(fail("compacted").message);
-    const denial = this.#permit.refusal(request.key, request.rangeEnd);
-    // etcd's grpc-proxy passes no refusal on. So its watch begins, and ends before any event.
-    const failure = (this.#mayBeProxy ? undefined : denial) ?? this.#account.refusal();
-    if (failure !== undefined) return this.#replyRefused(reasonOf(failure));
+    const failure = this.#permit.refusal(request.key, request.rangeEnd) ?? this.#account.refusal();
+    if (failure !== undefined && !this.#mayBeProxy) return this.#replyRefused(reasonOf(failure));
     const made = this.#stream.create(request);
     if (typeof made === "string") return this.#replyRefused(WATCH_REFUSALS[made]);
+    if (failure !== undefined) return this.#refuseToProxy(made, failure);
     this.#account.add(request.key.length + request.rangeEnd.length);
     const { span } = this.#call.hooks;
     if (span !== undefined) (this.#spans ??= new Map()).set(made.id, watchSpan(span, request));
     // As in etcd, this header has the store's revision even if older events follow. Clients learn
     // from it how far they must catch up, and whether the cluster has gone back.
     this.#reply(this.#hub.revision, { watchId: made.id, created: true });
-    if (denial === undefined) this.#permit.confirm(made);
-    else this.#endWatch(made, denial);
+    if (!this.#permit.confirm(made)) return;
+    if (isOfLostHistory(request.startRevision, this.#hub.revision))
+      this.#end(made, 0, { compactRevision: this.#hub.revision });
+  }
+
+  /**
+   * etcd's grpc-proxy passes no refusal on. So its watch begins, and ends before any event. Nothing
+   * of the watch is kept, because a client without any right can look like that proxy.
+   */
+  #refuseToProxy({ id: watchId }: Watcher, failure: Failure): void {
+    this.#stream.cancel(watchId);
+    this.#reply(this.#hub.revision, { watchId, created: true });
+    this.#reply(UNREACHED_REVISION, { ...this.#asCompaction(failure), watchId, canceled: true });
   }
 
   #cancel(watchId: bigint): void {
@@ -168,25 +191,29 @@ export class WatchCall implements WatchSink {
     this.#reply(reached, { watchId, canceled: true });
   }
 
+  /** Ends a watch that is forbidden by now. */
   #withdraw(watcher: Watcher, reason: Withdrawal): void {
-    if (reason === "permissionDenied" || this.#mayBeProxy) this.#endWatch(watcher, fail(reason));
-    else this.#endForLogin(fail(reason));
+    const failure = fail(reason);
+    if (this.#mayBeProxy) this.#end(watcher, UNREACHED_REVISION, this.#asCompaction(failure));
+    else if (reason !== "permissionDenied") this.#endForLogin(failure);
+    // As after a compaction, the header has no revision.
+    else this.#end(watcher, 0, { cancelReason: textToBytes(reasonOf(failure)) });
   }
 
   /**
-   * Ends a watch that is forbidden by now. The response is sent even if the buffer is full: it is
-   * smaller than the watcher that it frees. As after a compaction, its header has no revision.
-   *
    * etcd's grpc-proxy tells its clients of no other end of a watch than a compaction, and would
    * resume with the old token. So it is told of a compaction, after which clients read again.
    */
-  #endWatch(watcher: Watcher, failure: Failure): void {
+  #asCompaction(failure: Failure): Omit<WatchControl, "watchId"> {
+    return { cancelReason: textToBytes(reasonOf(failure)), compactRevision: this.#hub.revision };
+  }
+
+  /** Responds even if the buffer is full: the response is smaller than the freed watcher. */
+  #end(watcher: Watcher, headerRevision: number, why: Omit<WatchControl, "watchId">): void {
     this.#stream.end(watcher);
     (this.#withdrawn ??= new Set()).add(watcher.id);
     this.#endSpan(watcher.id);
-    const cancelReason = textToBytes(reasonOf(failure));
-    const compactRevision = this.#mayBeProxy ? this.#hub.revision : 0;
-    this.#sendControl(0, { watchId: watcher.id, canceled: true, compactRevision, cancelReason });
+    this.#sendControl(headerRevision, { ...why, watchId: watcher.id, canceled: true });
   }
 
   /**
@@ -265,6 +292,17 @@ function hasMetadataOfProxy({ metadata }: ServerCall): boolean {
   return (
     metadata.get("client-api-version") === undefined && metadata.get("hasleader") === undefined
   );
+}
+
+/**
+ * Whether the client has its start revision from a history that this store does not continue: a
+ * restore began below an earlier one, after a wrong clock or with a bump that the user chose. Such
+ * a watch would miss every change, so it ends as compacted. A watch from a revision at which no
+ * restore can begin, such as 2^63 - 1, is meant to get no event.
+ */
+function isOfLostHistory(startRevision: number, revision: number): boolean {
+  const lowest = Math.max(RESTORED_REVISION_MIN, revision + LAG_REVISIONS_MAX);
+  return lowest < startRevision && startRevision <= BUMPED_REVISION_MAX;
 }
 
 function reasonOf({ code, message }: Failure): string {

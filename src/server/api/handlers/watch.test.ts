@@ -154,6 +154,21 @@ class Server {
   }
 }
 
+test("a watch from the revision of another restore ends as compacted; other future ones wait", () => {
+  const server = new Server();
+  const client = server.connect();
+  server.put("a");
+  for (const startRevision of [6.5e12, 5e9, 2 ** 53 - 1])
+    client.create({ key: "a", startRevision });
+  server.put("a");
+  assert.deepEqual(client.lines(), [
+    "@2 id=0 created",
+    "@0 id=0 canceled compacted=2",
+    "@2 id=1 created",
+    "@2 id=2 created",
+  ]);
+});
+
 test("a watch is confirmed before its events, which carry the header of the member", () => {
   const server = new Server();
   const client = server.connect();
