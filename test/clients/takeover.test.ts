@@ -83,6 +83,32 @@ test("a takeover leaves a survivor that lacks writes of a running one, and works
   await takeOver(cluster, "c");
 });
 
+test("a dry run by URL compares members that have started again without a quorum", async (t) => {
+  const cluster = await Fixture.of(t, "abcde");
+  await cluster.start("abcde");
+  await cluster.notified("abcde");
+  await cluster.put("d");
+  await cluster.kill("d");
+  await cluster.put("c");
+  await cluster.kill("abce");
+  await cluster.wipe("a");
+  const dryRun = (name: string) =>
+    run(join(ROOT, "bin/quordutl"), ["takeover", cluster.peerUrl(name), "--dry-run"]);
+  assert.match((await dryRun("d")).stderr, /cannot be compared/);
+  await cluster.start("acd");
+  await eventually(async () => {
+    const { code, stderr } = await dryRun("d");
+    assert.equal(code, 1);
+    assert.match(stderr, /Take over on the member with the latest log/);
+  });
+  const { code, stdout, stderr } = await dryRun("c");
+  assert.deepEqual(
+    [code, stdout],
+    [0, 'No member that is reached has later writes than "c"\n'],
+    stderr,
+  );
+});
+
 test("a drill blocks no repair, and doctor and an agent report the two clusters", async (t) => {
   const cluster = await Fixture.of(t, "abr");
   cluster.roles = { r: "replica" };

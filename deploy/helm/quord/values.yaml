@@ -121,7 +121,8 @@ serviceAccount:
   name: ""
   annotations: {}
 
-# Lets only members reach the peer port. Each list is the `from` of an ingress rule.
+# Lets only members, and the Job of a recovery, reach the peer port.
+# Each list is the `from` of an ingress rule.
 networkPolicy:
   enabled: false
   # Who reaches the client port beside the chart's pods; by default all pods of the namespace.
@@ -167,7 +168,7 @@ restore:
 
 # For a quorum that is lost for good. docs/guides/kubernetes.md has the three upgrades.
 recovery:
-  # The name of a pod that still has its data. Only this pod runs.
+  # The name of a pod that still has its data. Only this pod runs, unless another has later writes.
   survivor: ""
   # The survivor runs `quordutl takeover` before it starts, and so becomes a new cluster.
   takeover: false

@@ -3,6 +3,7 @@
  * there is no stream, snapshots, probes, and the requests that members send each other over HTTP. A
  * `Transport` sends to all peers of one member, and `createPeerServer` answers them.
  */
+export type { PeerReply } from "../member/index.ts";
 export {
   type FetchedMembers,
   fetchDowngradeEnabled,

@@ -114,7 +114,7 @@ export async function checkFailedTries(server: ApiServer): Promise<void> {
   assert.throws(() => jobless.apply(JOB_REFUSED), /memory limit/);
   for (const release of [cleaned, jobless])
     await assert.rejects(foundsAfterUpgrade(release), /cannot tell.*helm uninstall store/);
-  cleaned.apply({ recovery: { survivor: "store-quord-1" } });
+  cleaned.apply({ recovery: { survivor: "store-quord-1" } }, CHART, "--reuse-values --no-hooks");
   assert.deepEqual(await jobsOf(cleaned), []);
   jobless.uninstall();
   assert.ok(await foundsAfterUpgrade(jobless));

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { say } from "../../lib/cluster/command.ts";
 import type { ApiServer } from "./api-server.ts";
+import { CHART } from "./helm.ts";
 import { podsOf, Release } from "./release.ts";
 
 export async function checkOldVolume(server: ApiServer): Promise<void> {
@@ -47,8 +48,12 @@ export async function checkAuthority(server: ApiServer): Promise<void> {
 
 export async function checkRecovery(server: ApiServer): Promise<void> {
   const release = await Release.prepare(server, "recovery");
-  const recover = (survivor: string, force: boolean): string =>
-    release.apply({ recovery: { survivor, force, takeover: false } });
+  const recover = (survivor: string, force: boolean, flag = "--timeout=2m"): string =>
+    release.apply(
+      { recovery: { survivor, force, takeover: false } },
+      CHART,
+      `--reuse-values ${flag}`,
+    );
   const pods = async (): Promise<string[]> =>
     podsOf((await release.workloads())[0]!).map(({ metadata }) => metadata.name);
   const maxUnavailable = async (): Promise<number | undefined> =>
@@ -59,7 +64,12 @@ export async function checkRecovery(server: ApiServer): Promise<void> {
   await release.report("store-quord-0", "True");
   assert.throws(() => recover("store-quord-1", true), /store-quord-0 is ready/);
   await release.report("store-quord-0", "False");
-  recover("store-quord-1", true);
+  // Without a kubelet, the Job that compares the logs never succeeds.
+  assert.throws(() => recover("store-quord-1", true, "--timeout=5s"), /pre-upgrade hooks failed/);
+  assert.equal((await pods()).length, 3, "no pod stops before the comparison");
+  const job = (await release.workloads()).find(({ metadata }) => /compare/.test(metadata.name));
+  await release.create(podsOf(job!)[0]!);
+  recover("store-quord-1", true, "--no-hooks");
   assert.deepEqual(await pods(), ["store-quord-1"]);
   assert.equal(await maxUnavailable(), 2, "a survivor that is not ready would never restart");
   assert.throws(() => recover("", false), /First upgrade with only recovery.force=false/);

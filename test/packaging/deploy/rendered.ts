@@ -129,8 +129,10 @@ function checkNetworkPolicy(objects: readonly Manifest[]): void {
   const { spec } = find<{ spec: { ingress: object } }>(objects, "NetworkPolicy", "kv");
   const own = { "app.kubernetes.io/name": "quord", "app.kubernetes.io/instance": "store" };
   const pods = (matchLabels: object): object => ({ podSelector: { matchLabels } });
+  const podsOfComponent = (name: string): object =>
+    pods({ ...own, "app.kubernetes.io/component": name });
   assert.deepEqual(spec.ingress, [
-    { ports: [{ port: 2380 }], from: [pods({ ...own, "app.kubernetes.io/component": "member" })] },
+    { ports: [{ port: 2380 }], from: [podsOfComponent("member"), podsOfComponent("recovery")] },
     { ports: [{ port: 2379 }], from: [pods(own), pods({ app: "shop" })] },
     { ports: [{ port: 2381 }] },
   ]);

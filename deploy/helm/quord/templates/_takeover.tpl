@@ -3,7 +3,7 @@
 - name: takeover
   {{- include "quord.container" . | nindent 2 }}
   command: [/usr/local/bin/quordutl, takeover]
-  # The chart stops the other pods, so there is nobody to ask.
+  # The other pods have stopped by now. The Job of recovery.yaml has asked them before.
   args: [/var/lib/etcd/data, --force]
   resources: {{- toYaml .Values.resources | nindent 4 }}
   volumeMounts:

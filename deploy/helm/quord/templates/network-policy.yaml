@@ -11,6 +11,7 @@ spec:
     - ports: [{ port: 2380 }]
       from:
         - podSelector: { matchLabels: {{ toJson $members }} }
+        - podSelector: { matchLabels: {{ include "quord.selector" (list . "recovery") | fromYaml | toJson }} }
     - ports: [{ port: 2379 }]
       from:
         - podSelector: { matchLabels: {{ omit $own "app.kubernetes.io/component" | toJson }} }

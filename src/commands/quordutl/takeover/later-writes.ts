@@ -3,14 +3,27 @@ import {
   fetchHashKv,
   fetchLogEnd,
   type LogEnd,
+  type PeerReply,
   type PeerRoute,
 } from "../../../consensus/peer/index.ts";
-import type { OldState } from "./old-state.ts";
 
-export type Progress = Pick<OldState, "clusterId" | "term" | "index" | "revision">;
+/** How far a member's data goes. A member that runs shows only one of `end` and `revision`. */
+export interface Progress {
+  readonly clusterId: bigint;
+  readonly end?: LogEnd;
+  readonly revision?: number;
+}
+
+/** Asks the running member at `route`. Throws if there is no valid answer. */
+export async function progressAt(route: PeerRoute, clusterId: bigint): Promise<Progress> {
+  const end = valueOf(await fetchLogEnd(route));
+  if (end !== undefined) return { clusterId, end };
+  const { revision } = valueOf(await fetchHashKv({ ...route, clusterId }, 0));
+  return { clusterId, revision };
+}
 
 /**
- * Says in which way the running member at `route` is ahead of the stopped one; undefined if it is
+ * Says in which way the running member at `route` is ahead of `own`; undefined if it is
  * not. Throws if there is no valid answer.
  *
  * Logs are compared as in an election, so the later one has every acknowledged write of the other
@@ -18,15 +31,17 @@ export type Progress = Pick<OldState, "clusterId" | "term" | "index" | "revision
  * not show its log, such as etcd, shows only the revisions that it has applied.
  */
 export async function laterWritesAt(route: PeerRoute, own: Progress): Promise<string | undefined> {
-  const reply = await fetchLogEnd(route);
-  if (reply.kind !== "value")
-    throw new Error(reply.kind === "unreached" ? reply.reason : reply.failure.message);
-  const end = reply.value;
-  if (end === undefined) return laterRevisionAt(route, own);
-  const isLater = (end.term - own.term || end.index - own.index) > 0;
+  const end = own.end && valueOf(await fetchLogEnd(route));
+  if (own.end === undefined || end === undefined) return laterRevisionAt(route, own);
+  const isLater = (end.term - own.end.term || end.index - own.end.index) > 0;
   return isLater
-    ? `its log ends with ${entryText(end)}, and this one with ${entryText(own)}`
+    ? `its log ends with ${entryText(end)}, and this one with ${entryText(own.end)}`
     : undefined;
+}
+
+function valueOf<T>(reply: PeerReply<T>): T {
+  if (reply.kind === "value") return reply.value;
+  throw new Error(reply.kind === "unreached" ? reply.reason : reply.failure.message);
 }
 
 function entryText({ term, index }: LogEnd): string {
@@ -38,6 +53,7 @@ async function laterRevisionAt(
   route: PeerRoute,
   { clusterId, revision }: Progress,
 ): Promise<string | undefined> {
+  if (revision === undefined) throw new Error("it does not show its log");
   const reply = await fetchHashKv({ ...route, clusterId }, revision + 1);
   if (reply.kind === "unreached") throw new Error(reply.reason);
   if (reply.kind === "value" || reply.failure === fail("compacted"))

@@ -8,7 +8,7 @@ import { type ClusterMember, membersToJson } from "../../../state/cluster/index.
 import { reportToJson } from "../../../state/member-list/index.ts";
 import { freePort } from "../../../../test/lib/processes.ts";
 import { Utl } from "../utl.ts";
-import { checkOldCluster } from "./old-cluster.ts";
+import { checkOldCluster, checkRunningMember } from "./old-cluster.ts";
 
 const NO_TLS = { certs: "", "peer-cert-file": "", "peer-key-file": "", "peer-trusted-ca-file": "" };
 
@@ -17,6 +17,7 @@ const NO_TLS = { certs: "", "peer-cert-file": "", "peer-key-file": "", "peer-tru
  * is a `learner`, `down`, `empty`, of a `foreign` cluster, or fails the `handshake`. The first
  * member has never heard of a `new` one. Its log ends with entry 5 of term 2, at revision 3, and so
  * do the others, except for those of `LOG_ENDS` and an `etcd`, which shows only its revision.
+ * A `running` one is the first member in a dry run by its URL.
  */
 const CASES: readonly (readonly [claim: string, members: string, says: RegExp])[] = [
   ["a lost site", "down learner, down, down, down", /^(.* is not reached: .*\n){3}$/],
@@ -43,9 +44,17 @@ const CASES: readonly (readonly [claim: string, members: string, says: RegExp])[
   ["etcd without later writes", "down, etcd 3, down, down, down", /Warning/],
   ["a member that hides its log", "down, mute, down, down, down", /Error: another member may/],
   ["one failed handshake", "down, handshake, down, down, down", /Error: another member may/],
+  ["a running member with the latest log", "running, up, down, down, down", /^("http.*\n){4}$/],
+  ["a running member that lags", "running, longer, down, down, down", /Error: another member has/],
+  ["a running member in a quorum", "running, up, down", /Error: the old cluster still has a/],
+  ["a running etcd that lags", "etcd 3 running, etcd 4, down, down", /Error: another member has/],
+  ["a running etcd that leads", "etcd 4 running, etcd 3, down, down", /^("http.*\n){3}$/],
+  ["a running member beside etcd", "running, etcd 3, down, down", /Error: another member may/],
+  ["a member that should run", "down running, down, down", /Error: .* cannot be compared/],
+  ["a running process without data", "empty running, up, down", /compared.* no usable data/],
 ];
 
-const OWN = { clusterId: 1n, term: 2, index: 5, revision: 3 };
+const OWN = { clusterId: 1n, end: { term: 2, index: 5 }, revision: 3 };
 const LOG_ENDS: Readonly<Record<string, object>> = {
   longer: { term: 2, index: 6 },
   later: { term: 3, index: 4 },
@@ -72,19 +81,20 @@ for (const [claim, description, says] of CASES) {
       const empty = {
         state: "empty",
         id,
-        name,
+        name: kind,
         founders: [],
-        list: [{ name, url }],
+        list: [{ name: kind, url }],
         processId: id,
       } as const;
       const server = createServer(async (request, response) => {
         response.setHeader("X-Etcd-Cluster-Id", name === "foreign" ? "2" : "1");
-        if (name === "empty") response.end(reportToJson(empty));
+        if (kind === "empty") response.end(reportToJson(empty));
         else if (request.url === "/members") response.end(membersToJson(members));
         else if (request.url === "/quord/log-end" && kind !== "etcd")
-          response.end(JSON.stringify(LOG_ENDS[kind] ?? { term: OWN.term, index: OWN.index }));
+          response.end(JSON.stringify(LOG_ENDS[kind] ?? OWN.end));
         else if (request.url !== "/members/hashkv") response.writeHead(404).end();
-        else if (JSON.parse(await text(request)).revision <= Number(revision)) response.end("{}");
+        else if (JSON.parse(await text(request)).revision <= Number(revision))
+          response.end(JSON.stringify({ header: { revision: Number(revision) } }));
         else response.writeHead(400).end("mvcc: required revision is a future revision");
       });
       t.after(() => server.close());
@@ -96,9 +106,11 @@ for (const [claim, description, says] of CASES) {
       { stdin: out, stdout: out, stderr: out },
     );
     const memberLists = [members.filter(({ name }) => name !== "new")];
-    await checkOldCluster(utl, { ...OWN, self: members[0]!, memberLists }, NO_TLS).catch(
-      ({ message }: Error) => out.write(`Error: ${message}`),
-    );
+    const self = members[0]!;
+    const check = self.name.endsWith("running")
+      ? checkRunningMember(utl, self.peerUrls[0]!, NO_TLS)
+      : checkOldCluster(utl, { ...OWN, self, memberLists }, NO_TLS);
+    await check.catch(({ message }: Error) => out.write(`Error: ${message}`));
     assert.match(String(out.read(out.readableLength) ?? ""), says);
   });
 }

@@ -18,7 +18,7 @@ import { routeTo } from "../../../server/bootstrap/index.ts";
 import { type Config, makeConfig, parseFlags, withCerts } from "../../../server/config/index.ts";
 import { askPeer } from "../../../server/members-file/index.ts";
 import type { Utl } from "../utl.ts";
-import { laterWritesAt, type Progress } from "./later-writes.ts";
+import { laterWritesAt, progressAt, type Progress } from "./later-writes.ts";
 import type { OldState } from "./old-state.ts";
 
 /** These flags have the names and the meanings of the member's. */
@@ -37,7 +37,10 @@ export type PeerTlsFlags = FlagValues<typeof PEER_TLS_FLAGS>;
 /** Enough for a lost packet and for a second name server, which is asked after 5 s. */
 const DIAL_MS = 10_000;
 
-type OldCluster = Progress & Pick<OldState, "self" | "memberLists">;
+interface OldCluster extends Progress, Pick<OldState, "self" | "memberLists"> {
+  /** Set for a dry run on a member that is still to be stopped. */
+  readonly isRunning?: true;
+}
 
 /** What is at a peer URL. */
 interface Finding {
@@ -79,8 +82,36 @@ export async function checkOldCluster(utl: Utl, old: OldCluster, tls: PeerTlsFla
   }
   const refusal = refusalOf(old, findings) ?? lossOf(findings);
   if (refusal !== undefined) throw new Exit(EXIT.error, refusal);
-  if ([...findings.values()].some(({ state }) => state !== "gone"))
+  if (!old.isRunning && [...findings.values()].some(({ state }) => state !== "gone"))
     utl.err("Warning: an old member still runs; stop it\n");
+}
+
+/**
+ * `checkOldCluster` for the member that runs at the peer URL `url`, whose files cannot be read.
+ * Resolves with its name. Also throws `Exit` if that member does not say how far its log goes.
+ */
+export async function checkRunningMember(
+  utl: Utl,
+  url: string,
+  tls: PeerTlsFlags,
+): Promise<string> {
+  const config = configOf({ name: "", peerUrls: [url] }, tls);
+  const old = await runningAt(url, config).catch((error: Error) => {
+    const what = `${quoteText(url)} cannot be compared with the other members`;
+    throw new Exit(EXIT.error, `${what}: ${quoteText(error.message)}`);
+  });
+  await checkOldCluster(utl, old, tls);
+  return old.self.name;
+}
+
+async function runningAt(url: string, config: Config): Promise<OldCluster> {
+  const data = await dataAt(url, config);
+  if (data === undefined) throw new Error("it has no usable data");
+  const { clusterId, members } = data;
+  const self = members.find(({ peerUrls }) => peerUrls.includes(url));
+  if (self === undefined) throw new Error("its cluster has no member with this peer URL");
+  const progress = await progressAt(routeTo([url], config), clusterId);
+  return { ...progress, self, memberLists: [members], isRunning: true };
 }
 
 function listsOf({ memberLists }: OldCluster, findings: Findings): OldCluster["memberLists"] {
@@ -101,7 +132,7 @@ function refusalOf(old: OldCluster, findings: Findings): string | undefined {
   if (hasQuorum(runs))
     return "the old cluster still has a quorum. Stop its members, or use --force if no client can reach them";
   // A member that stands by has its ports open, but does not lock its files.
-  if (!old.self.peerUrls.every((url) => findings.get(url)?.isUnreached))
+  if (!old.isRunning && !old.self.peerUrls.every((url) => findings.get(url)?.isUnreached))
     return "this member still answers at its URL. Stop it first, or use --force if that is another process";
   if (hasQuorum((member) => isSelf(member) || runs(member)))
     return "the old cluster has a quorum with this member. Start it again, and nothing is lost";
@@ -128,7 +159,10 @@ function lossOf(findings: Findings): string | undefined {
   );
 }
 
-function configOf({ name, peerUrls }: ClusterMember, flags: PeerTlsFlags): Config {
+function configOf(
+  { name, peerUrls }: Pick<ClusterMember, "name" | "peerUrls">,
+  flags: PeerTlsFlags,
+): Config {
   const defaults = makeConfig(parseFlags([], {}));
   const peerTls = {
     ...defaults.peerTls,

@@ -60,7 +60,8 @@ export function takeOver(utl: Utl, dir: DataDir, options: TakeoverOptions): Prom
       try {
         await replacement.begin();
         const old = await replayDirectory(utl, dir, join(replacement.snap, "db"));
-        if (!options.isForced) await checkOldCluster(utl, old, options.tls);
+        const end = { term: old.term, index: old.index };
+        if (!options.isForced) await checkOldCluster(utl, { ...old, end }, options.tls);
         if (options.isDryRun) return outcomeOf(old);
         const founded = await writeNewCluster(utl, old, replacement);
         await replacement.decide({ ...outcomeOf(old), ...founded });
