@@ -60,7 +60,7 @@ test("members that take the offered revision at different times get it, and one 
   t.mock.timers.tick(23 * 3_600_000);
   const b = await restore(SNAPSHOT, [...ofTwo("b"), flag], "quordctl");
   assert.deepEqual([a.revision, b.revision, a.clusterId], [revision, revision, b.clusterId]);
-  assert.ok((await refusal(databasePath(a.dir))).revision >= revision + 1e9);
+  assert.ok((await refusal(databasePath(a.dir))).revision > revision + 23 * 3600 * 150_000);
 });
 
 test("a restore begins above all that the one before can have written, from whichever file", async (t) => {
@@ -132,7 +132,7 @@ test("a second restore of a lone member begins above all that the first can have
     nowMs += 60_000;
     assert.equal((await restore(file)).revision, first.revision + 60 * 200_000);
     const jump = (await restore(databasePath(first.dir))).revision - first.revision;
-    assert.ok(jump >= 1e9 && jump < 3e9, `a restored store is bumped by ${jump}`);
+    assert.equal(jump, 60 * 200_000, "a store without a write since its restore");
   }
 });
 
@@ -148,6 +148,28 @@ test("an older file begins above the restore of a cluster that was just restored
   t.mock.timers.tick(60_000);
   const { revision } = await restore(MONDAY);
   assert.ok(revision > Math.max(first.revision, offer.revision) + 60 * 150_000);
+});
+
+test("an older file begins above a takeover of a cluster that was just restored", async (t) => {
+  const { dir } = await restore(TUESDAY);
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 60_000 });
+  const { out, err } = await runUtl(["takeover", dir, "--force", "-w=json"]);
+  t.mock.timers.tick(60_000);
+  assert.equal((await restore(MONDAY)).revision, JSON.parse(out).newRevision + 60 * 200_000, err);
+});
+
+test("a clock of 2099 is refused, and the advised bump works", async (t) => {
+  const { dir } = await restore(MONDAY);
+  t.mock.timers.enable({ apis: ["Date"], now: Date.UTC(2099, 0) });
+  for (const argv of [
+    ["snapshot", "restore", MONDAY, "--skip-hash-check", `--data-dir=${freshDir()}`],
+    ["takeover", dir, "--force"],
+  ]) {
+    const { status, err } = await runUtl(argv);
+    assert.equal(status, 1);
+    assert.match(err, /clock says 2099-01-01.*--bump-revision/);
+  }
+  assert.equal((await restore(MONDAY, ["--bump-revision=1000"])).revision, 1002);
 });
 
 test("a clock that was never set chooses no revision, and still takes one that is given", async (t) => {

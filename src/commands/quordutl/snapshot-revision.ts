@@ -6,10 +6,10 @@ import { storedIndexOf } from "../../state/apply/index.ts";
 import { storedTimeOf } from "../../state/times/index.ts";
 import { clusterId } from "../../state/member-ids/index.ts";
 import {
-  CLOCK_START_MS,
+  checkClock,
   type Founding,
   latestRevision,
-  revisionAbove,
+  revisionAgeMs,
   revisionByClock,
 } from "../../server/restore/index.ts";
 
@@ -57,7 +57,7 @@ export const MARK_MISMATCH =
 
 /**
  * The first revision of the new cluster, and the time of its state. Undefined if the revisions
- * stay. Throws PageMiss, and `Exit` if the clock is not set or several members lack a valid offer.
+ * stay. Throws PageMiss, and `Exit` if the clock is wrong or several members lack a valid offer.
  *
  * Only the clock can tell a second restore from the first. But several members are restored at
  * different times, cannot ask each other, and need the same result. So one run reads the clock and
@@ -75,29 +75,22 @@ export function firstRevisionOf(
   const timeMs = storedTimeOf(db, revision);
   if (typeof bump === "number")
     return { revision: latestRevision(db.bucket("key")) + bump, timeMs };
-  if (bump === "default" && nowMs < CLOCK_START_MS) refuseClock(nowMs);
-  const byClock = revisionByClock({ revision, timeMs }, nowMs);
-  // With a time, the next restore of the new cluster does not jump as far again.
-  if (bump === "default" && founding.members.length === 1)
-    return { revision: byClock, timeMs: timeMs || nowMs };
+  const byClock = (): number => {
+    checkClock({ nowMs, lastWriteMs: timeMs });
+    return revisionByClock(revision, nowMs);
+  };
+  if (bump === "default" && founding.members.length === 1) return { revision: byClock(), timeMs };
   const subject = clusterId([founding.clusterId, BigInt(storedIndexOf(db)), BigInt(revision)]);
   const check = Number(subject % BigInt(CHECK_MODULUS));
-  const offer = Math.ceil(byClock / CHECK_MODULUS) * CHECK_MODULUS + check;
-  if (bump === "default") refuse("all members must bump the revision alike", offer);
+  const offer = (): number => Math.ceil(byClock() / CHECK_MODULUS) * CHECK_MODULUS + check;
+  if (bump === "default") refuse("all members must bump the revision alike", offer());
   if (bump.offered % CHECK_MODULUS !== check)
-    refuse("this --new-revision is for another snapshot, token or list of members", offer);
-  if (bump.offered <= revision || revisionAbove(bump.offered, OFFER_MS, 0) < byClock) {
+    refuse("this --new-revision is for another snapshot, token or list of members", offer());
+  if (bump.offered <= revision || revisionAgeMs(bump.offered, nowMs) > OFFER_MS) {
     const clock = `by this machine's clock (${new Date(nowMs).toISOString()})`;
-    refuse(`${clock}, this --new-revision is over a day old, so clients may have seen it`, offer);
+    refuse(`${clock}, this --new-revision is over a day old, so clients may have seen it`, offer());
   }
   return { revision: bump.offered, timeMs };
-}
-
-/** A clock that was never set would give every restore the same revision. */
-function refuseClock(nowMs: number): never {
-  const why = `the revision depends on the time, and the clock says ${new Date(nowMs).toISOString()}`;
-  const advice = "set the clock, or give snapshot restore a --bump-revision";
-  throw new Exit(EXIT.error, `nothing is restored yet: ${why}; ${advice}`);
 }
 
 function refuse(why: string, offer: number): never {

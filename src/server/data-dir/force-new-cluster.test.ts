@@ -28,6 +28,7 @@ import { MemoryStorage } from "../../consensus/raft/index.ts";
 import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
 import { machine } from "../process/host.ts";
+import { revisionByClock } from "../restore/index.ts";
 import { bootIn } from "./boot.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 
@@ -35,7 +36,8 @@ const NAMES = ["a", "b", "c"].map((name, i) => `${name}=http://127.0.0.1:${i + 1
 const FLAGS = ["--name=a", `--initial-cluster=${NAMES}`];
 FLAGS.push("--initial-advertise-peer-urls=http://127.0.0.1:1");
 
-const BUMPED = 1_000_000_001;
+const NOW_MS = Date.UTC(2027, 0);
+const BUMPED = revisionByClock(1, NOW_MS);
 
 const start = (dataDir: string, ...flags: string[]) => startOn(machine().io, dataDir, flags);
 
@@ -48,7 +50,8 @@ async function startOn(io: FileIo, dataDir: string, flags: string[]) {
     flush: () => {},
     onFatal: (error: unknown) => assert.fail(error as Error),
   };
-  const { member } = await bootIn(dir, options, { ...machine(), io, lock: async () => {} });
+  const host = { ...machine(), io, lock: async () => {}, wallMs: () => NOW_MS };
+  const { member } = await bootIn(dir, options, host);
   member.start();
   return member;
 }

@@ -24,7 +24,7 @@ import { v2StoreJson } from "../../storage/wal/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import type { Host } from "../process/index.ts";
 import { Replay, ReplayError } from "../replay/index.ts";
-import { foundDatabase, type Founding, revisionAbove } from "../restore/index.ts";
+import { checkClock, foundDatabase, type Founding, revisionByClock } from "../restore/index.ts";
 import type { Examined } from "./examine.ts";
 import { keptEntries, planForcing, unnamedMember } from "./force-new-cluster.ts";
 import { openPageFile } from "./page-file.ts";
@@ -123,7 +123,9 @@ async function rewriteCopy(directory: ForcedDirectory, rewrite: Rewrite): Promis
     }
     const founding = foundingOf(directory, replay, rewrite);
     const timeMs = await replay.timeOf(replay.revision);
-    const revision = revisionAbove(replay.revision, timeMs === 0 ? 0 : host.wallMs() - timeMs);
+    const nowMs = host.wallMs();
+    checkClock({ nowMs, lastWriteMs: timeMs });
+    const revision = revisionByClock(replay.revision, nowMs);
     logger.info("bumping the revision, and compacting all before it", {
       "latest-revision": replay.revision,
       "new-latest-revision": revision,

@@ -13,10 +13,4 @@ export {
 export { SILENT_LOG } from "./log.ts";
 export { latestRevision, rewriteDatabase, writeLog } from "./new-cluster.ts";
 export { foundDatabase } from "./new-database.ts";
-export {
-  BUMP_DEFAULT,
-  CLOCK_START_MS,
-  restoredRevision,
-  revisionAbove,
-  revisionByClock,
-} from "./new-revision.ts";
+export { checkClock, revisionAgeMs, revisionByClock } from "./new-revision.ts";

@@ -1,56 +1,57 @@
 /**
  * The revision at which a cluster begins after it has lost writes. Clients may have seen the
- * revisions of those writes. A cluster that used them again would hide changes from watchers.
+ * revisions of those writes, and those of earlier restores, of which the restored state shows
+ * nothing. A cluster that used them again would hide changes from watchers.
+ *
+ * So every restore, takeover and `--force-new-cluster` begins at the clock's revision, which grows
+ * faster than a cluster can write. A cluster that is at or below the clock's revision therefore
+ * stays below it, and the next one begins above all that it has reached. The premises are that the
+ * clocks differ by less than the time between the two, and that no user has chosen a revision
+ * above the clock's. Where they fail, `isOfLostHistory` in the module `api` still tells watchers.
  */
-
-export const BUMP_DEFAULT = 1_000_000_000;
+import { EXIT, Exit } from "../../common/command-line/index.ts";
 
 /**
  * A bound on the revisions that a cluster can write in a millisecond: six times the rate of a
  * member that takes puts as fast as it can.
  */
 const REVISIONS_PER_MS_MAX = 200;
-
-/**
- * A revision above all that a cluster can reach within `ageMs` after it had `revision`. A negative
- * age, as after a clock was set back, counts as 0.
- */
-export function revisionAbove(revision: number, ageMs: number, bump = BUMP_DEFAULT): number {
-  return revision + bump + REVISIONS_PER_MS_MAX * Math.max(0, Math.ceil(ageMs));
-}
-
-/**
- * `revisionAbove` for a restore, which first rounds up to a multiple of the bump. A backup may still
- * grow while the members are restored, and rounding keeps that from changing the result.
- */
-export function restoredRevision(revision: number, ageMs: number, bump = BUMP_DEFAULT): number {
-  return revisionAbove(Math.ceil(revision / bump) * bump, ageMs, bump);
-}
-
 /** Any fixed time in the past would do. This one leaves revisions for over a thousand years. */
-export const CLOCK_START_MS: number = Date.UTC(2026, 0, 1);
+const CLOCK_START_MS = Date.UTC(2026, 0, 1);
+/** The revisions of 16 years. */
+const OFFSET_STEP = 1e14;
+/** A clock that is further than this ahead of a store's last write is taken to be wrong. */
+const STATE_AGE_MS_MAX = 20 * 365 * 24 * 3_600_000;
 
-/** What a new store of `CLOCK_START_MS` would get. It grows faster than any cluster writes. */
-function clockRevision(timeMs: number): number {
-  return restoredRevision(1, timeMs - CLOCK_START_MS);
+/**
+ * The first revision of a cluster whose source knows revisions up to `highest`. If that is ahead of
+ * the clock, as after a very large bump, the clock's revision gets an offset. The offset has large
+ * steps, so that all states of such a store get the same one, and the argument above holds again.
+ */
+export function revisionByClock(highest: number, nowMs: number): number {
+  const byClock = REVISIONS_PER_MS_MAX * Math.max(0, Math.ceil(nowMs - CLOCK_START_MS));
+  const steps = Math.max(0, Math.floor((highest - byClock) / OFFSET_STEP) + 1);
+  return byClock + steps * OFFSET_STEP;
+}
+
+/** How long ago `revisionByClock` gave this revision. Negative if this clock is behind that one. */
+export function revisionAgeMs(revision: number, nowMs: number): number {
+  const withSameOffset = revisionByClock(revision - OFFSET_STEP / 2, nowMs);
+  return (withSameOffset - revision) / REVISIONS_PER_MS_MAX;
 }
 
 /**
- * The first revision after a restore of a state of the time `timeMs`, which is 0 if unknown.
- *
- * A cluster that was below `clockRevision` at some time stays below it. Its restore begins exactly
- * there, and so above all that earlier such restores have reached, from whichever state.
- *
- * Any other state gets at least `restoredRevision`, which can be more than a later restore of an
- * older state gets. Examples are a state after a very large bump, and one without a write since its
- * own restore, because that still has the time from before the restore.
+ * Throws `Exit` for a clock that was never set, which would give every restore the same revision,
+ * and for one far in the future, below whose revision the next restore would begin. `lastWriteMs`
+ * is the time of the state, or 0 if that is unknown.
  */
-export function revisionByClock(
-  { revision, timeMs }: { readonly revision: number; readonly timeMs: number },
-  nowMs: number,
-): number {
-  const byClock = clockRevision(nowMs);
-  const isTimeSound = CLOCK_START_MS <= timeMs && timeMs <= nowMs;
-  if (isTimeSound && revision < clockRevision(timeMs)) return byClock;
-  return Math.max(byClock, restoredRevision(revision, nowMs - (timeMs || CLOCK_START_MS)));
+export function checkClock({
+  nowMs,
+  lastWriteMs,
+}: Readonly<Record<"nowMs" | "lastWriteMs", number>>): void {
+  const isAhead = lastWriteMs >= CLOCK_START_MS && nowMs > lastWriteMs + STATE_AGE_MS_MAX;
+  if (nowMs >= CLOCK_START_MS && !isAhead) return;
+  const time = new Date(nowMs).toISOString() + (isAhead ? ", decades after the last write" : "");
+  const why = `the new revision depends on the time, and the clock says ${time}`;
+  throw new Exit(EXIT.error, `${why}; set the clock, or restore with a --bump-revision`);
 }

@@ -49,7 +49,13 @@ export {
 } from "./plans/owners.ts";
 export { cutsAt } from "./plans/places.ts";
 export { type Now, Retention } from "./pruning.ts";
-export { type OwnerRecord, writeRecord } from "./records.ts";
+export {
+  type ArchiveRecord,
+  type OwnerRecord,
+  readRestoreRecords,
+  type RestoreRecord,
+  writeRecord,
+} from "./records.ts";
 export {
   AmbiguousTime,
   gapText,

@@ -63,7 +63,7 @@ export function recordName(record: ArchiveRecord): string {
 const RETENTION = /^quord-v1\/retention-v1-(\d{1,15})-(\d{1,15}|forever)-(\d{1,15})$/;
 const LATER_RETENTION = /^quord-v1\/retention-v(?!1-)\d+-/;
 const OWNER = /^quord-v1\/owner-v1-([\da-f]{12})-([\da-f]{1,16})-(\d{1,15})$/;
-const RESTORE = /^quord-v1\/restore-v1-(\d{1,15})-([\da-f]{1,16})-([\da-f]{1,16})$/;
+const RESTORE = /^quord-v1\/restore-v1-(\d{1,16})-([\da-f]{1,16})-([\da-f]{1,16})$/;
 
 /**
  * Returns undefined if the name is not a record's. A retention record of a later format version is
@@ -91,6 +91,12 @@ export function rulingRetention(records: readonly ArchiveRecord[]): RetentionRec
   return records
     .filter((record) => record.kind === "retention")
     .toSorted((a, b) => b.serial - a.serial || b.keepMs - a.keepMs || a.sinceMs - b.sinceMs)[0];
+}
+
+/** The present records of restores, without a listing of the backups. Fails with a `StoreError`. */
+export async function readRestoreRecords({ store, signal }: Archive): Promise<ArchiveRecord[]> {
+  const objects = await Array.fromAsync(store.list("quord-v1/restore-v1-", signal));
+  return objects.flatMap(({ name }) => parseRecord(name) ?? []);
 }
 
 /** Stores a record in the destination. Fails with a `StoreError`. */

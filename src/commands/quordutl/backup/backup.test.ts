@@ -308,9 +308,10 @@ test("a second restore begins above the first, also from a copy without its reco
   const copy = join(dir, "copy");
   cpSync(recorder.folder, copy, { recursive: true });
   t.mock.timers.enable({ apis: ["Date"], now: START_MS + 60_000 });
-  const [first, second] = [(await restored()).newRevision, (await restored()).newRevision];
-  assert.ok(first > 1e9 && second >= first + 1e9, `${first} ${second}`);
-  t.mock.timers.tick(10_000);
+  const first = (await restored()).newRevision;
+  t.mock.timers.tick(5000);
+  assert.equal((await restored()).newRevision, first + 1_000_000);
+  t.mock.timers.tick(5000);
   rmSync(target, { recursive: true });
   const { out } = await runUtl(["backup", "restore", copy, "--data-dir", target, "-w=json"]);
   assert.equal(JSON.parse(out).newRevision, first + 2_000_000, "200,000 writes a second");
@@ -320,12 +321,46 @@ test("members share a revision, and a higher one when they are restored again", 
   const { restored } = await setUp(t);
   const member = (m: number, ...args: string[]) => restored(...memberFlags(m), ...args);
   const all = [await member(1), await member(2), await member(2), await member(1)];
+  const [first, , second] = all.map(({ newRevision }) => newRevision);
+  assert.ok(second > first);
   assert.deepEqual(
-    all.map(({ newRevision, err }) => [newRevision / 1e9, /restored before/.test(err)]),
-    [2, 2, 3, 3].map((billions, i) => [billions, i === 2]),
+    all.map(({ newRevision, err }) => [newRevision, /restored before/.test(err)]),
+    [first, first, second, second].map((revision, i) => [revision, i === 2]),
   );
   assert.equal(all[2].clusterId, all[3].clusterId);
-  assert.equal((await member(1, "--new-revision=2000000000")).clusterId, all[0].clusterId);
+  assert.equal((await member(1, `--new-revision=${first}`)).clusterId, all[0].clusterId);
+});
+
+test("members begin above a restore that the destination has no record of", async (t) => {
+  const { restored, recorder, dir } = await setUp(t);
+  const copy = join(dir, "copy");
+  cpSync(recorder.folder, copy, { recursive: true });
+  const argv = ["backup", "restore", copy, "--data-dir", join(dir, "unrecorded"), "-w=json"];
+  const unrecorded = JSON.parse((await runUtl(argv)).out).newRevision;
+  assert.ok((await restored(...memberFlags(1))).newRevision > unrecorded);
+});
+
+test("members that each find no record, and read other times, share a revision", async (t) => {
+  const { recorder, dir } = await setUp(t);
+  const store = Object.getPrototypeOf(recorder.archive.store);
+  const { put } = store;
+  const bothHaveChosen = Promise.withResolvers<void>();
+  const names = new Set<string>();
+  let nowMs = Date.now();
+  t.mock.method(Date, "now", () => nowMs++);
+  t.mock.method(store, "put", async function (this: unknown, name: string, ...rest: unknown[]) {
+    if (names.add(name).size === 2) bothHaveChosen.resolve();
+    await bothHaveChosen.promise;
+    return put.call(this, name, ...rest);
+  });
+  const [one, two] = await Promise.all(
+    [1, 2].map(async (m) => {
+      const flags = [`--data-dir=${join(dir, `m${m}`)}`, "-w=json", ...memberFlags(m)];
+      return JSON.parse((await runUtl(["backup", "restore", recorder.folder, ...flags])).out);
+    }),
+  );
+  assert.deepEqual([one.newRevision, one.clusterId], [two.newRevision, two.clusterId]);
+  assert.equal(names.size, 3, "the member with the lower revision has recorded both");
 });
 
 test("members whose backup is read-only are told a revision, and a higher one the next time", async (t) => {

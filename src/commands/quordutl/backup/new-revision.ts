@@ -4,12 +4,12 @@
  * backed up. The members of a new cluster are restored one by one, and must all get the same
  * revision.
  */
-import type { Catalog } from "../../../storage/archive/index.ts";
-import { restoredRevision, revisionByClock } from "../../../server/restore/index.ts";
+import type { ArchiveRecord, Catalog } from "../../../storage/archive/index.ts";
+import { revisionByClock } from "../../../server/restore/index.ts";
 
 export interface RevisionOptions {
-  /** The value of `--bump-revision`; always above 0. */
-  readonly bump: number;
+  /** The current time, or the value of `--bump-revision`, which is above 0. */
+  readonly by: { readonly nowMs: number } | { readonly bump: number };
   /** The revision of the restored state. */
   readonly revision: number;
   /**
@@ -20,11 +20,6 @@ export interface RevisionOptions {
   readonly member: bigint;
   /** The new cluster has no other member. */
   readonly isAlone: boolean;
-  /**
-   * The current time. Undefined if the clock must not affect the revision, as when other members
-   * are restored at other times and need the same result. With a time, `bump` is the default one.
-   */
-  readonly nowMs: number | undefined;
 }
 
 export interface NewRevision {
@@ -42,7 +37,7 @@ export function newRevisionOf(
   // Only records of this founding count here. A test restore, or one with a mistyped flag, may have
   // run between the restores of this cluster's members.
   const own = restores.filter(({ founding }) => founding === query.founding);
-  const shared = Math.max(0, ...own.map(({ revision }) => revision));
+  const shared = sharedRevision(records, query.founding);
   const isAgain = own.some(
     ({ revision, member }) => revision === shared && member === query.member,
   );
@@ -52,20 +47,22 @@ export function newRevisionOf(
     return { revision: shared, warning: shared < recorded ? `${what}; ${how}` : undefined };
   }
   const known = Math.max(query.revision, ...timelines.map(({ lastRevision }) => lastRevision));
-  // An earlier restore may have left no record, as that of a snapshot file does not.
-  const { nowMs } = query;
-  const byClock =
-    nowMs === undefined
-      ? 0
-      : revisionByClock({ revision: known, timeMs: newestTimeMs(timelines, nowMs) }, nowMs);
-  const revision = Math.max(byClock, restoredRevision(Math.max(known, recorded), 0, query.bump));
+  const highest = Math.max(known, recorded);
+  const { by } = query;
+  // A backup may still grow while members are restored. Rounding up keeps their results equal.
+  const revision =
+    "bump" in by
+      ? (Math.ceil(highest / by.bump) + 1) * by.bump
+      : revisionByClock(highest, by.nowMs);
   if (!isAgain || query.isAlone) return { revision };
   const others = `restore the others again, too, so that all begin at revision ${revision}`;
   return { revision, warning: `this member was restored before, at a lower revision; ${others}` };
 }
 
-/** The time of the newest snapshot that is not in the future; `nowMs` if there is none. */
-function newestTimeMs(timelines: Catalog["timelines"], nowMs: number): number {
-  const times = timelines.flatMap(({ snapshots }) => snapshots.map(({ timeMs }) => timeMs));
-  return times.filter((timeMs) => timeMs <= nowMs).toSorted((a, b) => b - a)[0] ?? nowMs;
+/** The highest revision that a member of this new cluster has recorded; 0 if none has. */
+export function sharedRevision(records: readonly ArchiveRecord[], founding: bigint): number {
+  const revisions = records.map((record) =>
+    record.kind === "restore" && record.founding === founding ? record.revision : 0,
+  );
+  return Math.max(0, ...revisions);
 }

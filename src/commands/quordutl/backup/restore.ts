@@ -1,17 +1,23 @@
 import { dirname } from "node:path";
 import { boolFlag, EXIT, Exit, uintFlag, type View } from "../../../common/command-line/index.ts";
 import { makeDirectories } from "../../../common/files/index.ts";
+import { sleep } from "../../../common/timers/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
-import { StoreError, writeRecord } from "../../../storage/archive/index.ts";
+import {
+  type Archive,
+  readRestoreRecords,
+  type RestoreRecord,
+  StoreError,
+  writeRecord,
+} from "../../../storage/archive/index.ts";
 import { nodeFileIo } from "../../../storage/disk/index.ts";
 import { clusterId } from "../../../state/member-ids/index.ts";
 import type { Replay } from "../../../server/replay/index.ts";
 import {
   boundToState,
-  BUMP_DEFAULT,
+  checkClock,
   foundDatabase,
   type Founding,
-  revisionByClock,
   writeLog,
 } from "../../../server/restore/index.ts";
 import { databasePath, syncPath } from "../database.ts";
@@ -21,20 +27,18 @@ import { MARK_MISMATCH } from "../snapshot-revision.ts";
 import { fillTargets, type Staged } from "../staging.ts";
 import { checkTargets } from "../targets.ts";
 import { atMoment, MOMENT_FLAGS, type Moment, type MomentQuery, momentQueryOf } from "./moment.ts";
-import { type NewRevision, newRevisionOf } from "./new-revision.ts";
+import { type NewRevision, newRevisionOf, sharedRevision } from "./new-revision.ts";
 import { SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 
 /** The new revision is rounded up to a multiple of the bump, and later restores need room, too. */
 const BUMP_MAX = 10 ** 15;
+/** How long a member waits for the records of members that are restored at the same moment. */
+const RECORD_WAIT_MS = 2000;
 
 interface RestoreRequest extends MomentQuery, Staged {
   readonly founding: Founding;
-  readonly bump: number;
-  /**
-   * What keeps a later restore from using the same revisions: the user's choice of them; without
-   * that, the clock for a cluster of one member, and a record in the destination for several.
-   */
-  readonly reliesOn: "user" | "clock" | "record";
+  /** From `--bump-revision`; undefined without it. */
+  readonly bump: number | undefined;
   /** From `--new-revision`; 0 without it. */
   readonly fixedRevision: number;
 }
@@ -43,17 +47,21 @@ interface Restored extends Moment {
   readonly counts: Replay["counts"];
   readonly alarms: readonly api.AlarmMember[];
   readonly newRevision: number;
-  readonly warning: NewRevision["warning"];
+  readonly warning?: NewRevision["warning"];
+  /** Whether the destination has this member's record of `newRevision` already. */
+  readonly isRecorded?: boolean;
   readonly clusterId: bigint;
 }
+
+type Choice = NewRevision & Pick<Restored, "isRecorded">;
 
 export const restore = defineSub({
   use: "restore <destination> --data-dir {output dir} [options]",
   short: "Make a data directory with the state at a time or a revision",
   long: `
 A server that starts with this directory begins a new cluster with the keys,
-leases and users of that moment. Its revision is far above all that the backup
-knows, and all before it is compacted, so that clients notice the restore.
+leases and users of that moment. Its revision jumps ahead by the clock, and all
+before it is compacted, so that clients notice the restore.
 
 For a cluster of several members, run the command for each of them, with the
 same --at, and the same --members-file or --initial-cluster. Members that got
@@ -69,7 +77,6 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
     ...MEMBER_FLAGS,
     "bump-revision": uintFlag(
       "begin at least this far above the highest known revision; 0 keeps revision and history",
-      BUMP_DEFAULT,
     ),
     "new-revision": uintFlag("begin at exactly this revision, as the other members do", 0),
     "mark-compacted": boolFlag("let watches of older revisions end; a bump always does"),
@@ -77,22 +84,21 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
   run: async (invocation, flags) => {
     const { args, argv, context: utl } = invocation;
     if (args.length !== 1) badArgs("backup restore needs one destination");
-    const bump = flags["bump-revision"];
-    if (bump > BUMP_MAX) badArgs(`--bump-revision is at most ${BUMP_MAX}`);
+    const amount = flags["bump-revision"];
+    if (amount > BUMP_MAX) badArgs(`--bump-revision is at most ${BUMP_MAX}`);
+    const bump = amount > 0 || isGiven(argv, "bump-revision") ? amount : undefined;
     const fixedRevision = flags["new-revision"];
     if (fixedRevision > 0 && bump === 0) badArgs("--bump-revision=0 allows no --new-revision");
-    if (isGiven(argv, "mark-compacted") && flags["mark-compacted"] !== bump > 0) {
+    if (isGiven(argv, "mark-compacted") && flags["mark-compacted"] === (bump === 0)) {
       badArgs(MARK_MISMATCH);
     }
     utl.requireFormat("simple", "json");
     const query = { ...momentQueryOf(flags), bump, fixedRevision };
     const founding = await foundingOf(utl, flags);
-    const byDefault = founding.members.length === 1 ? "clock" : "record";
-    const reliesOn = fixedRevision > 0 || isGiven(argv, "bump-revision") ? "user" : byDefault;
     const targets = targetsOf(flags);
     await checkTargets(targets, { acceptsEmptyWalDir: true });
     const restored = await fillTargets(targets, (staged) => {
-      const request = { ...query, ...staged, founding, reliesOn } as const;
+      const request = { ...query, ...staged, founding };
       return withSource(invocation, flags, (source) => restoreBackup(source, request));
     });
     utl.show(viewOf(restored, targets.dataDir));
@@ -103,11 +109,9 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
 export async function restoreBackup(source: Source, request: RestoreRequest): Promise<Restored> {
   const { utl } = source;
   const restored = await restoreInto(source, request);
-  const needsRecord = request.reliesOn === "record";
-  if (needsRecord) await recordOrRefuse(source, request, restored);
   await request.publish();
   if (restored.warning !== undefined) utl.err(`Warning: ${restored.warning}\n`);
-  if (!needsRecord && request.bump > 0) await recordIfPossible(source, request, restored);
+  if (request.bump !== 0 && !restored.isRecorded) await recordIfPossible(source, request, restored);
   warnOfAlarms(utl, restored.alarms);
   return restored;
 }
@@ -116,45 +120,20 @@ function badArgs(message: string): never {
   throw new Exit(EXIT.badArgs, message);
 }
 
-/** Stores a record of this restore in the destination, for later restores to read. */
-function record(
-  { archive }: Source,
-  { founding }: RestoreRequest,
-  restored: Restored,
-): Promise<unknown> {
-  const ids = { founding: foundingIdOf(founding, restored), member: founding.self.id };
-  return writeRecord(archive, { kind: "restore", revision: restored.newRevision, ...ids });
-}
-
-/** If the store refuses the record, throws `Exit` with a revision that needs none. */
-async function recordOrRefuse(
-  source: Source,
-  request: RestoreRequest,
-  restored: Restored,
-): Promise<void> {
-  await record(source, request, restored).catch((error: unknown) => {
-    if (!(error instanceof StoreError)) throw error;
-    const state = { revision: restored.newRevision, timeMs: restored.knownMs };
-    const flag = `--new-revision=${revisionByClock(state, Date.now())}`;
-    const why = `the destination takes no record of the bump (${error.message})`;
-    const advice = `run the command for every member, with the same ${flag}`;
-    throw new Exit(EXIT.error, `nothing is restored yet: ${why}; ${advice}`);
-  });
-}
-
 /** The destination may be read-only. That gets a warning, unless the clock replaces the record. */
 async function recordIfPossible(
-  source: Source,
+  { archive, utl }: Source,
   request: RestoreRequest,
   restored: Restored,
 ): Promise<void> {
-  await record(source, request, restored).catch((error: unknown) => {
+  const ids = idsOf(request.founding, restored);
+  const revision = restored.newRevision;
+  await writeRecord(archive, { kind: "restore", revision, ...ids }).catch((error: unknown) => {
     // The directory is complete, so a signal only ends the wait for the store.
-    if (!(error instanceof StoreError || source.archive.signal?.aborted)) throw error;
-    if (request.reliesOn === "clock") return;
+    if (!(error instanceof StoreError || archive.signal?.aborted)) throw error;
+    if (request.bump === undefined && request.fixedRevision === 0) return;
     const what = `the destination has no record of this restore (${(error as Error).message})`;
-    const advice = `give a second one a --new-revision far above ${restored.newRevision}`;
-    source.utl.err(`Warning: ${what}; ${advice}\n`);
+    utl.err(`Warning: ${what}; give a second one a --new-revision far above ${revision}\n`);
   });
 }
 
@@ -181,29 +160,74 @@ async function beginCluster(
 ): Promise<Omit<Restored, "clusterId"> & { readonly founding: Founding }> {
   const { counts } = replay;
   const alarms = await replay.finish();
-  const { revision: newRevision, warning } = revisionOf(source, request, moment);
+  const { revision: newRevision, ...notes } = await revisionOf(source, request, moment);
   const founding = boundToState(request.founding, { ...moment, newRevision });
   // All members must give the new revision the same time.
   const first = { revision: newRevision, timeMs: moment.knownMs };
-  await foundDatabase(replay.database, founding, request.bump > 0 ? first : undefined);
-  return { ...moment, counts, alarms, newRevision, warning, founding };
+  await foundDatabase(replay.database, founding, request.bump === 0 ? undefined : first);
+  return { ...moment, counts, alarms, newRevision, ...notes, founding };
 }
 
-function revisionOf({ catalog }: Source, request: RestoreRequest, moment: Moment): NewRevision {
+async function revisionOf(
+  source: Source,
+  request: RestoreRequest,
+  moment: Moment,
+): Promise<Choice> {
   const { bump, fixedRevision, founding } = request;
   const { revision } = moment;
   if (fixedRevision > 0 && fixedRevision <= revision) {
     badArgs(`--new-revision must be above the restored revision, ${revision}`);
   }
   if (bump === 0 || fixedRevision > 0) return { revision: fixedRevision || revision };
-  const nowMs = request.reliesOn === "clock" ? Date.now() : undefined;
-  const ids = { founding: foundingIdOf(founding, moment), member: founding.self.id };
+  if (bump === undefined) checkClock({ nowMs: Date.now(), lastWriteMs: moment.knownMs });
   const isAlone = founding.members.length === 1;
-  return newRevisionOf(catalog, { bump, revision, nowMs, isAlone, ...ids });
+  if (bump === undefined && !isAlone) return agreeOnRevision(source, founding, moment);
+  const by = bump === undefined ? { nowMs: Date.now() } : { bump };
+  return newRevisionOf(source.catalog, { by, revision, isAlone, ...idsOf(founding, moment) });
 }
 
-function foundingIdOf(founding: Founding, { index, revision }: Moment): bigint {
-  return clusterId([founding.clusterId, BigInt(index), BigInt(revision)]);
+/**
+ * The first member records the clock's revision, and the others take it. Members that run at the
+ * same moment may each be the first, because a store has no atomic update. So each waits after its
+ * record, and takes the highest. If listing and recording take longer than the wait, members can
+ * get different revisions, and then refuse each other.
+ */
+async function agreeOnRevision(
+  { archive, catalog }: Source,
+  founding: Founding,
+  moment: Moment,
+): Promise<Choice> {
+  const ids = idsOf(founding, moment);
+  // The catalog is from before the replay, which may have taken minutes.
+  const records = await readRestoreRecords(archive);
+  const query = { by: { nowMs: Date.now() }, revision: moment.revision, isAlone: false, ...ids };
+  const own = newRevisionOf({ ...catalog, records }, query);
+  // The others record at their end, so that one of them can fail, and be restored again alone.
+  const isFirst = own.revision > sharedRevision(records, ids.founding);
+  if (isFirst) await recordOrRefuse(archive, { kind: "restore", revision: own.revision, ...ids });
+  await sleep(RECORD_WAIT_MS, archive.signal);
+  const revision = sharedRevision(await readRestoreRecords(archive), ids.founding);
+  return revision > own.revision ? { ...own, revision } : { ...own, isRecorded: isFirst };
+}
+
+/** If the store refuses the record, throws `Exit` with the revision for `--new-revision`. */
+async function recordOrRefuse(archive: Archive, record: RestoreRecord): Promise<void> {
+  await writeRecord(archive, record).catch((error: unknown) => {
+    if (!(error instanceof StoreError)) throw error;
+    const why = `the destination takes no record of the bump (${error.message})`;
+    const flag = `--new-revision=${record.revision}`;
+    const advice = `run the command for every member, with the same ${flag}`;
+    throw new Exit(EXIT.error, `nothing is restored yet: ${why}; ${advice}`);
+  });
+}
+
+/** What a record says about the new cluster, and about the member. */
+function idsOf(
+  founding: Founding,
+  { index, revision }: Moment,
+): Readonly<Record<"founding" | "member", bigint>> {
+  const id = clusterId([founding.clusterId, BigInt(index), BigInt(revision)]);
+  return { founding: id, member: founding.self.id };
 }
 
 function viewOf(restored: Restored, dataDir: string): View {

@@ -15,7 +15,7 @@ import {
   StoreError,
   type StoreOptions,
 } from "../../../storage/object-store/index.ts";
-import { BUMP_DEFAULT, foundCluster } from "../../../server/restore/index.ts";
+import { foundCluster } from "../../../server/restore/index.ts";
 import { defineSub, isGiven } from "../define.ts";
 import { restoreSnapshot } from "../restore.ts";
 import { fillTargets, withdrawRestore } from "../staging.ts";
@@ -75,8 +75,7 @@ quordutl backup seed backups --name m1 --members-file members --data-dir m1`,
       for (const name of ["member", ".member.restoring"])
         await rm(join(dataDir, name), { recursive: true, force: true });
       if (!flags.snapshot) {
-        const revision = { bump: BUMP_DEFAULT, reliesOn: "clock", fixedRevision: 0 } as const;
-        const request = { ...query, ...staged, ...revision, founding };
+        const request = { ...query, ...staged, bump: undefined, fixedRevision: 0, founding };
         return (await withSource(invocation, flags, (from) => restoreBackup(from, request))).text;
       }
       const download = join(staged.dataDir, "snapshot.db");

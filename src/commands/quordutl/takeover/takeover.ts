@@ -10,9 +10,10 @@ import { system } from "../../../common/system/index.ts";
 import { type DataDir, lockFile, nodeFileIo, walExists } from "../../../storage/disk/index.ts";
 import { idToHex } from "../../../state/cluster/index.ts";
 import {
+  checkClock,
   foundAlone,
   foundDatabase,
-  revisionAbove,
+  revisionByClock,
   writeLog,
 } from "../../../server/restore/index.ts";
 import { changeDatabase, databasePath } from "../database.ts";
@@ -105,8 +106,9 @@ async function writeNewCluster(
   // Members tell the new cluster from the old by this id. Among the removed ids, every release and
   // etcd keep it, and pass it to those that join. The earlier ids cover repeated takeovers.
   const founding = { ...foundAlone(self, randomUUID()), removedIds: [...removedIds, clusterId] };
-  // The old cluster may have gone on writing ever since this member last heard of it.
-  const newRevision = revisionAbove(revision, timeMs === 0 ? 0 : Date.now() - timeMs);
+  const nowMs = Date.now();
+  checkClock({ nowMs, lastWriteMs: timeMs });
+  const newRevision = revisionByClock(revision, nowMs);
   const first = { revision: newRevision, timeMs };
   await changeDatabase(utl, join(snap, "db"), (opened) => foundDatabase(opened, founding, first));
   await writeLog({ directory: wal, io: nodeFileIo }, snap, founding);

@@ -13,6 +13,10 @@ import { Violation } from "./world.ts";
 const BUMP = 1000;
 /** The rate of a member that takes puts as fast as it can. */
 const REVISIONS_PER_MS = 30;
+/** The world begins in 2024, and a restore takes no clock before 2026. */
+const YEARS_MS = 3 * 365 * 24 * 3_600_000;
+
+const clockAt = (worldMs: number): { readonly nowMs: number } => ({ nowMs: worldMs + YEARS_MS });
 
 interface Drill {
   readonly founding: bigint;
@@ -65,9 +69,10 @@ export class Drills {
     // The clock helps only if it is not behind the backup.
     if (times.length === 0 || Math.max(...times) > firstMs) return;
     const laterMs = world.between(1000, 600_000);
-    const options = { bump: BUMP, revision: cluster.latest.revision, founding: 0n, member: 1n };
+    const options = { revision: cluster.latest.revision, founding: 0n, member: 1n };
     const revisionAt = (nowMs: number): number =>
-      newRevisionOf({ ...copy, records: [] }, { ...options, isAlone: true, nowMs }).revision;
+      newRevisionOf({ ...copy, records: [] }, { ...options, isAlone: true, by: clockAt(nowMs) })
+        .revision;
     const [seen, second] = [
       revisionAt(firstMs) + REVISIONS_PER_MS * laterMs,
       revisionAt(firstMs + laterMs),
@@ -85,8 +90,8 @@ export class Drills {
     const [{ world }, { archive }] = [this.#env, this.#restorer];
     const catalog = await readCatalog(archive);
     const isAlone = members === 1;
-    const nowMs = isAlone && world.random.oneIn(2) ? world.clock("writer") : undefined;
-    const wish = { bump: BUMP, revision: restored, founding, member, isAlone, nowMs };
+    const by = world.random.oneIn(2) ? clockAt(world.dateMs) : { bump: BUMP };
+    const wish = { by, revision: restored, founding, member, isAlone };
     const { revision } = newRevisionOf(catalog, wish);
     await writeRecord(archive, { kind: "restore", revision, founding, member });
     const what = `member ${member} of a restore begins at revision ${revision}`;
@@ -97,7 +102,7 @@ export class Drills {
       return;
     }
     const seen = Math.max(this.#highest, restored, ...catalog.timelines.map((t) => t.lastRevision));
-    if (revision < seen + BUMP)
+    if (revision <= seen || ("bump" in by && revision < seen + BUMP))
       throw new Violation(`${what}, but a cluster has gone on from ${seen}`);
     this.#running!.revision = this.#highest = revision;
   }
