@@ -46,3 +46,9 @@ export function needKubeControllerManager(): string {
 export function needKubeProgram(program: string): string {
   return condaProgram({ ...KUBERNETES, program }) ?? skip("needs micromamba");
 }
+
+/** The path of Traefik. Without it the command prints "skipped" and ends. */
+export function needTraefik(): string {
+  const traefik = { spec: "traefik=3.7.1", folder: "traefik", program: "traefik" };
+  return condaProgram(traefik) ?? skip("needs micromamba");
+}

@@ -7,7 +7,7 @@ import { RELEASES } from "../../test/compatibility/releases/releases.ts";
 import { needPeer } from "../../test/lib/binaries.ts";
 import { runtimeProgram } from "../../test/lib/clients/runtimes.ts";
 import { skip } from "../../test/lib/cluster/command.ts";
-import { needKubeApiServer } from "../../test/lib/conda.ts";
+import { needKubeApiServer, needTraefik } from "../../test/lib/conda.ts";
 import { debianEtcd, debianPrograms } from "../../test/lib/debian-etcd.ts";
 import { earlierQuord } from "../../test/lib/earlier-quord.ts";
 import { needProgram } from "../../test/lib/system-programs.ts";
@@ -59,6 +59,7 @@ needPackages([...DISK_PACKAGES, "openssl", "python3", "umoci"]);
 for (const suite of ["bullseye", "bookworm", "trixie"] as const) debianEtcd(suite);
 debianPrograms("trixie", ["golang-cfssl"]);
 needKubeApiServer();
+needTraefik();
 needS3Server();
 needRclone();
 for (const runtime of ["bun", "deno", "oldest-node", "refused-node"] as const)

@@ -130,7 +130,13 @@ export const SUITES: Groups = {
     ],
     ["applications", "applications/main.ts", 12, "etcd, Debian, root", "Java, Go, Python, nginx"],
     ["rollout", "rollout/main.ts", 4, "mvn, curl", "a file reaches Spring Boot through faults"],
-    ["stages", "stages/main.ts", 18, "nginx, mvn, curl, root", "a bad file stops at one machine"],
+    [
+      "stages",
+      "stages/main.ts",
+      21,
+      "nginx, prometheus, micromamba, mvn, curl, root",
+      "a bad file stops at one machine",
+    ],
     ["agent", "discovery/agent/main.ts", 7, "etcd, dig, prometheus", "kills, reloads, an outage"],
   ]),
   "Does it work as it is shipped?": table("test/packaging", [

@@ -143,7 +143,8 @@ async function breakOne(fleet: Fleet, line: string): Promise<void> {
   fleet.assertServedOnlyBy("bad", [first]);
 }
 
-async function assertUndone(
+/** The deployment has failed on this machine alone, and is undone. */
+export async function assertUndone(
   command: DeployCommand,
   machine: string,
   reason: RegExp,

@@ -107,6 +107,11 @@ export class DeployCommand {
     return this.#ended;
   }
 
+  /** The status and the output, when the command has ended. A killed command has the status 128. */
+  ended(): Promise<Ran> {
+    return this.#ended;
+  }
+
   async status(): Promise<number> {
     return (await this.#ended).code;
   }

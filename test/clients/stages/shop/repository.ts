@@ -21,7 +21,7 @@ export class Repository {
   readonly folder: string = freshDir();
 
   constructor() {
-    this.#git("init");
+    this.git("init");
   }
 
   /** The id of the last commit. */
@@ -31,32 +31,34 @@ export class Repository {
 
   /** The ids of all commits. */
   commits(): string[] {
-    return this.#git("rev-list", "HEAD").trim().split("\n");
+    return this.git("rev-list", "HEAD").trim().split("\n");
   }
 
-  commit(edits: Edits): void {
+  /** Commits the edits, and all other changes of the working tree. */
+  commit(edits: Edits = {}): void {
     for (const [name, text] of Object.entries(edits)) {
       const path = join(this.folder, name);
       mkdirSync(dirname(path), { recursive: true });
       if (text === undefined) rmSync(path);
       else writeFileSync(path, text);
     }
-    this.#git("add", "--all");
-    this.#git("commit", "--no-gpg-sign", "--message", `Change ${Object.keys(edits).join(", ")}`);
+    this.git("add", "--all");
+    this.git("commit", "--no-gpg-sign", "--message", "Change the settings");
   }
 
   revert(): void {
-    this.#git("revert", "--no-gpg-sign", "--no-edit", "HEAD");
+    this.git("revert", "--no-gpg-sign", "--no-edit", "HEAD");
   }
 
   /** A new clone, as a pipeline's job gets it. */
   checkout(): string {
     const clone = freshDir();
-    this.#git("clone", ".", clone);
+    this.git("clone", ".", clone);
     return clone;
   }
 
-  #git(...args: readonly string[]): string {
+  /** Runs Git in the working tree, and returns its output. */
+  git(...args: readonly string[]): string {
     return run(["git", ...AUTHOR, ...args], { cwd: this.folder });
   }
 }
