@@ -31,6 +31,7 @@ const VALUES = fc
 const EXAMPLES: [Buffer][] = [
   [latin1("\xfe\xed\xfe\xed\0\0\0\x02store\x80\xc3\xff")],
   [latin1("gr\xfcn\n")],
+  [Buffer.from("\ufeffgrün\r\n")],
   [Buffer.from("\ufeff💩\r\n😀")],
 ];
 
@@ -151,9 +152,19 @@ async function variable(): Promise<Buffer> {
   return Buffer.from(stdout, "base64");
 }
 
+/** The ways out that give a copy. All others give a setting. */
+const COPIES = /^get$|\/v1\/|^export and import|(?:as|'s) (?:yaml|json)$/;
+
+/** One line of UTF-8 text loses its line end. */
+function settingOf(value: Buffer): Buffer {
+  const line = isUtf8(value) ? /^((?:\t|\P{Cc})*)\r?\n$/u.exec(`${value}`)?.[1] : undefined;
+  return line === undefined ? value : Buffer.from(line);
+}
+
 async function checkWayOut([name, read, cause = /^$/]: WayOut, value: Buffer): Promise<void> {
+  const wanted = COPIES.test(name) ? value : settingOf(value);
   await read(value).then(
-    (bytes) => assert.deepEqual(Buffer.from(bytes), value, name),
+    (bytes) => assert.deepEqual(Buffer.from(bytes), wanted, name),
     ({ message }: Error) => {
       assert.match(message, cause, `${name}: ${message}`);
       if (isUtf8(value)) assert.doesNotMatch(message, NOT_UTF8, name);
@@ -166,10 +177,11 @@ async function checkWayOut([name, read, cause = /^$/]: WayOut, value: Buffer): P
  * a U+FFFD that the value lacked. An encoding or a hash would hide that, so each has an oracle.
  */
 async function checkFilters(value: Buffer): Promise<void> {
+  const setting = settingOf(value);
   for (const [filter, wanted] of [
-    ["base64_encode", value.toString("base64")],
-    ["sha256", createHash("sha256").update(value).digest("hex")],
-    ["hmac_sha256: keys.a", createHmac("sha256", value).update(value).digest("hex")],
+    ["base64_encode", setting.toString("base64")],
+    ["sha256", createHash("sha256").update(setting).digest("hex")],
+    ["hmac_sha256: keys.a", createHmac("sha256", setting).update(setting).digest("hex")],
   ] as const)
     assert.equal(`${await filtered(filter, value)}`, wanted, filter);
   if (value.includes(REPLACEMENT)) return;
@@ -194,5 +206,5 @@ test("any bytes pass unchanged, or are refused with the cause", async () => {
     await checkWayOut(["run", variable, /not UTF-8|NUL/], value);
     await checkFilters(value);
   });
-  await fc.assert(property, { numRuns: 6, examples: EXAMPLES, endOnFailure: true });
+  await fc.assert(property, { numRuns: 7, examples: EXAMPLES, endOnFailure: true });
 });
