@@ -23,7 +23,6 @@ const TIMERS = [
 
 /** Files that may use a forbidden word, because they wrap it for all others. */
 const EXCEPTIONS: Readonly<Record<string, RegExp>> = {
-  "src/common/base/deferred.ts": /Promise/,
   "src/common/base/tasks/serial-queue.ts": /Promise/,
   "src/common/base/bytes.ts": /Buffer/,
 };

@@ -34,7 +34,6 @@ export { counted } from "./counted.ts";
 export { type DamagedPart, DamageError } from "./damage.ts";
 export { DecodeError, decodeText, encodingOf, utf16Problem } from "./decode-text.ts";
 export { deeper } from "./deeper.ts";
-export { type Deferred, deferred } from "./deferred.ts";
 export { formatDuration } from "./go-duration.ts";
 export { Heap } from "./heap.ts";
 export { formatBytes } from "./go-bytes.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { deferred, textToBytes as bytes } from "../../common/base/index.ts";
+import { textToBytes as bytes } from "../../common/base/index.ts";
 import { api, encodeMessage, REQUEST, RPC } from "../../wire/proto/index.ts";
 import { clusterTest, testWith } from "../../../test/reliability/sim/scripted/cluster.ts";
 
@@ -127,7 +127,7 @@ testWith({ flags: ["--quota-backend-bytes=500000", "--compact-on-low-space=false
   "a write that finds the quota spent when it is applied raises the alarm",
   async ({ leader }) => {
     const request = encodeMessage(api.PutRequest, { key, value: new Uint8Array(600_000) });
-    const { promise, resolve, reject } = deferred<unknown>();
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const { member } = leader;
     member.propose(REQUEST.put, request, {
       settle: ({ error }) => resolve([error, member.state.alarms.hasNoSpace]),

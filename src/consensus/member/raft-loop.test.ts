@@ -1,12 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  Arena,
-  bytesToText,
-  type Deferred,
-  deferred,
-  textToBytes,
-} from "../../common/base/index.ts";
+import { Arena, bytesToText, textToBytes } from "../../common/base/index.ts";
 import {
   ENTRY_TYPE,
   type Entry,
@@ -38,7 +32,7 @@ const EMPTY = new Uint8Array(0);
 interface Write {
   readonly entries: readonly Entry[];
   readonly hardState: HardState | undefined;
-  readonly done: Deferred<void>;
+  readonly done: PromiseWithResolvers<void>;
 }
 
 /** Member 1 of three, with a disk, a network and a state machine that do what the test says. */
@@ -49,13 +43,14 @@ class Bench {
   readonly writes: Write[] = [];
   readonly sent: Message[] = [];
   readonly dropped: Message[] = [];
-  readonly installs: { readonly snapshot: Snapshot; readonly done: Deferred<void> }[] = [];
+  readonly installs: { readonly snapshot: Snapshot; readonly done: PromiseWithResolvers<void> }[] =
+    [];
   readonly applied: number[] = [];
   /** Indices of the entries that are synced, in the order in which they were. */
   readonly synced: number[] = [];
   readonly replies: string[] = [];
   readonly failures: unknown[] = [];
-  readonly sleepers: Deferred<void>[] = [];
+  readonly sleepers: PromiseWithResolvers<void>[] = [];
   readonly disk = { isBlocking: false, isLogSlow: false };
   now = 0;
   /** Turns that are due. */
@@ -140,7 +135,7 @@ class Bench {
       readIndexAsked: () => false,
       messageDropped: (m: Message) => this.dropped.push(m),
       installSnapshot: async (snapshot: Snapshot) => {
-        const done = deferred<void>();
+        const done = Promise.withResolvers<void>();
         this.installs.push({ snapshot, done });
         await done.promise;
         storage.applySnapshot(snapshot);
@@ -150,7 +145,7 @@ class Bench {
 
   #append({ entries, hardState, mustSync }: Batch): Promise<void> {
     if (!mustSync && this.writes.length === 0) return Promise.resolve();
-    const done = deferred<void>();
+    const done = Promise.withResolvers<void>();
     this.writes.push({ entries, hardState, done });
     return done.promise;
   }
@@ -171,7 +166,7 @@ class Bench {
   }
 
   #sleep(): Promise<void> {
-    const done = deferred<void>();
+    const done = Promise.withResolvers<void>();
     this.sleepers.push(done);
     return done.promise;
   }

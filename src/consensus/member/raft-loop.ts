@@ -1,4 +1,3 @@
-import { deferred } from "../../common/base/index.ts";
 import {
   api,
   type ConfChange,
@@ -174,7 +173,7 @@ export class RaftLoop {
 
   /** `propose` as a promise, which resolves to undefined when the request was applied. */
   proposeOnce(field: number, request: Uint8Array): Promise<Failure | undefined> {
-    const { promise, resolve } = deferred<Failure | undefined>();
+    const { promise, resolve } = Promise.withResolvers<Failure | undefined>();
     this.propose(field, request, {
       settle: ({ error }) => resolve(error === undefined ? undefined : fail(error)),
       fail: resolve,

@@ -1,5 +1,5 @@
 import type { Agent, ClientRequest } from "node:http";
-import { type Deferred, deferred, formatBytes } from "../../common/base/index.ts";
+import { formatBytes } from "../../common/base/index.ts";
 import { after } from "../../common/timers/index.ts";
 import { type Message, Writer } from "../../wire/proto/index.ts";
 import type { SnapshotImage } from "../member/index.ts";
@@ -114,7 +114,7 @@ async function upload(
 ): Promise<void> {
   // Two buffers alternate: while one is sent, the next part is read into the other.
   const pieces = [new Uint8Array(PIECE_BYTES), new Uint8Array(PIECE_BYTES)];
-  const writes: Deferred<void>[] = [];
+  const writes: PromiseWithResolvers<void>[] = [];
   // An early answer is a refusal, or the end of the connection, so the rest need not be sent. A
   // race with `answer` for each piece would leave a callback on it, and all would run in one turn.
   let isAnswered = false;
@@ -132,7 +132,7 @@ async function upload(
     await writes[which]?.promise;
     const piece = pieces[which]!.subarray(0, image.sizeBytes - offset);
     await image.read(offset, piece);
-    const write = (writes[which] = deferred<void>());
+    const write = (writes[which] = Promise.withResolvers<void>());
     request.write(piece, () => write.resolve());
     await new Promise(setImmediate);
   }

@@ -1,4 +1,4 @@
-import { concatBytes, copyBytes, deferred } from "../../common/base/index.ts";
+import { concatBytes, copyBytes } from "../../common/base/index.ts";
 import {
   type Caller,
   callerOf,
@@ -29,7 +29,7 @@ export class FakeCall implements ServerCall {
   bufferedBytes = 0;
   bytesMax = Number.POSITIVE_INFINITY;
   ended: Failure | undefined;
-  readonly #over = deferred<Failure>();
+  readonly #over = Promise.withResolvers<Failure>();
 
   constructor(path: string, metadata: Readonly<Record<string, string>> = {}) {
     this.path = path;

@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { test, type TestContext } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { deferred } from "../../common/base/index.ts";
 import type { Exchange } from "./exchange.ts";
 import { Http1Server } from "./http1-server.ts";
 import { Intake, type TurnBudget } from "./intake.ts";
@@ -28,7 +27,7 @@ async function connectTo(t: TestContext, http: Http1Server): Promise<Socket> {
 
 test("a line end that comes late after the last request does not cut a long answer", async (t) => {
   const body = "x".repeat(1_000_000);
-  const answered = deferred<void>();
+  const answered = Promise.withResolvers<void>();
   const web = {
     upgrade: () => undefined,
     serve: (exchange: Exchange) => {
@@ -62,7 +61,7 @@ test("all reads of a request that wait together get their turn", async (t) => {
 });
 
 test("the first head of a connection, which has a time limit, is read although others wait", async (t) => {
-  const served = deferred<Exchange>();
+  const served = Promise.withResolvers<Exchange>();
   const web = { upgrade: () => undefined, serve: served.resolve } as unknown as Web;
   const client = await clientOf(t, web, { turnIsSpent: () => true, soon: () => {} });
   t.after(() => client.destroy());
@@ -78,7 +77,7 @@ async function underWay(
   t: TestContext,
   text = GET,
 ): Promise<{ http: Http1Server; exchange: Exchange; received: Promise<string> }> {
-  const served = deferred<Exchange>();
+  const served = Promise.withResolvers<Exchange>();
   const web = { upgrade: () => undefined, serve: served.resolve } as unknown as Web;
   const intake = new Intake({ turnIsSpent: () => false, soon: queueMicrotask });
   const http = new Http1Server({ web, intake, onError: assert.ifError });

@@ -6,7 +6,7 @@ import { drawSurvival } from "../../../test/reliability/sim/data-dir.ts";
 import { Disk, type SimFile } from "../../../test/reliability/sim/disk.ts";
 import { DiskCalls } from "../../../test/reliability/sim/disk-calls.ts";
 import { SimTime } from "../../../test/reliability/sim/member/time.ts";
-import { crc32c, deferred, EMPTY_BYTES, Prng } from "../../common/base/index.ts";
+import { crc32c, EMPTY_BYTES, Prng } from "../../common/base/index.ts";
 import { type Db, type Meta, readMeta } from "../bolt/index.ts";
 import { clearUnused } from "./clear.ts";
 import { defragment } from "./defragment.ts";
@@ -125,7 +125,7 @@ function loseGrowth(file: SimFile): void {
 async function live(world: World): Promise<Disk> {
   const { disk, random } = world;
   const seed = random.next();
-  const ended = deferred<unknown>();
+  const ended = Promise.withResolvers<unknown>();
   const time = new SimTime(seed, ended.reject);
   const how = FAULTS[random.below(FAULTS.length)]!;
   const fault = { nth: 1 + random.below(random.oneIn(2) ? 4 : 24), how, of: /^sync/ };

@@ -3,7 +3,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { deferred } from "../../common/base/index.ts";
 import { type FileIo, nodeFileIo } from "./file-io.ts";
 import { SegmentFile, type SegmentPort } from "./segment-file.ts";
 
@@ -120,7 +119,7 @@ test("no write blocks the event loop if the owner of the log forbids it", async 
 });
 
 test("zeros and records share no descriptor, since each hears of a failed sync once", async () => {
-  const [ofZeros, ofRecords] = [deferred<number>(), deferred<number>()];
+  const [ofZeros, ofRecords] = [Promise.withResolvers<number>(), Promise.withResolvers<number>()];
   const write: FileIo["write"] = async (fd, bytes) => {
     (bytes[0] === 0 ? ofZeros : ofRecords).resolve(fd);
     return bytes.length;

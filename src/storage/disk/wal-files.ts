@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import { assert, type Deferred, deferred, systemErrorText } from "../../common/base/index.ts";
+import { assert, systemErrorText } from "../../common/base/index.ts";
 import { after } from "../../common/timers/index.ts";
 import {
   EMPTY_CONF_STATE,
@@ -100,7 +100,7 @@ export interface OpenedWal {
 interface Job {
   readonly batch: LogBatch;
   readonly snapshot: SnapshotMeta | undefined;
-  readonly done: Deferred<void>;
+  readonly done: PromiseWithResolvers<void>;
 }
 
 /**
@@ -382,7 +382,7 @@ export class WalFiles {
 
   #submit(batch: LogBatch, snapshot: SnapshotMeta | undefined): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    const done = deferred<void>();
+    const done = Promise.withResolvers<void>();
     this.#queue.push({ batch, snapshot, done });
     this.#running ??= this.#run();
     return done.promise;

@@ -6,7 +6,7 @@ import { DIR, drawSurvival, isOfDisk, newDisk } from "../../../test/reliability/
 import { type Disk, SimFile } from "../../../test/reliability/sim/disk.ts";
 import { DiskCalls } from "../../../test/reliability/sim/disk-calls.ts";
 import { SimTime } from "../../../test/reliability/sim/member/time.ts";
-import { deferred, Prng } from "../../common/base/index.ts";
+import { Prng } from "../../common/base/index.ts";
 import { EMPTY_CONF_STATE, type Entry, type HardState } from "../../wire/proto/index.ts";
 import { MemoryFiles } from "./memory-files.ts";
 import { SegmentFile } from "./segment-file.ts";
@@ -120,7 +120,7 @@ async function reopen(disk: Disk, options: WalOptions): Promise<WalFiles> {
 /** Runs one process, and adds what it acknowledges to `promises`. Returns the disk after it. */
 async function live(disk: Disk, promises: Position[], random: Prng): Promise<Disk> {
   const seed = random.next();
-  const ended = deferred<unknown>();
+  const ended = Promise.withResolvers<unknown>();
   const time = new SimTime(seed, ended.reject);
   const fault = {
     nth: 1 + random.below(30),
@@ -182,7 +182,10 @@ test("a start syncs all entries of a failed write, however long it was", async (
   const [disk, time] = [newDisk(), new SimTime(1)];
   const fault = { nth: 3, how: "EIO", of: /^write/ } as const;
   const io = new DiskCalls({ disk, time, seed: 1, fault, onEnd: assert.fail, isBrief: true });
-  const withoutZeros = { now: () => time.now(), sleep: () => deferred<void>().promise };
+  const withoutZeros = {
+    now: () => time.now(),
+    sleep: () => Promise.withResolvers<void>().promise,
+  };
   const options = { io, directory: DIR.wal, time: withoutZeros };
   const wal = await time.run(createWal(options, { nodeId: 1n, clusterId: 2n }));
   const hardState = { term: 1, vote: 0n, commit: 1 };

@@ -2,12 +2,11 @@ import assert from "node:assert/strict";
 import { constants } from "node:fs";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { deferred } from "../../common/base/index.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
 import { WatchedIo } from "./watched-io.ts";
 
 test("the oldest call is known by the present name of its file, until it ends or fails", async () => {
-  const [writing, syncing] = [deferred<number>(), deferred<void>()];
+  const [writing, syncing] = [Promise.withResolvers<number>(), Promise.withResolvers<void>()];
   const files = new MemoryFiles();
   files.addDirectory("/wal");
   Object.assign(files, { write: () => writing.promise, sync: () => syncing.promise });

@@ -1,4 +1,4 @@
-import { deferred, formatDuration } from "../../../common/base/index.ts";
+import { formatDuration } from "../../../common/base/index.ts";
 import { boolFlag, durationFlag, EXIT, Exit, intFlag } from "../../../common/command-line/index.ts";
 import { api } from "../../../wire/proto/index.ts";
 import { type EndpointError, Survey } from "../../../client/core/index.ts";
@@ -105,7 +105,7 @@ async function showLive(
   { durationMs, depth }: api.ActivityRequest,
 ): Promise<void> {
   let report: Report | undefined;
-  const quit = deferred<void>();
+  const quit = Promise.withResolvers<void>();
   const screen = new Screen(ctl.io, {
     content: (height) => {
       const time = report ? new Date(report.time).toTimeString().slice(0, 8) : "measuring";

@@ -1,4 +1,4 @@
-import { DamageError, deferred } from "../../../common/base/index.ts";
+import { DamageError } from "../../../common/base/index.ts";
 import { connected, otherVoters, type VoterOptions } from "../leader/voters.ts";
 import type { MemberConfig } from "../options.ts";
 import type { ErrorLogger, NetworkPort, StateSummary, TimePort } from "../ports.ts";
@@ -185,7 +185,7 @@ export class StateComparer {
     const answers = new Map<bigint, StateSummary>();
     const judge = (): StateVerdict =>
       judgeState({ own, isVoter, voters: voters.length, answers: [...answers.values()] });
-    const decided = deferred<void>();
+    const decided = Promise.withResolvers<void>();
     // A voter may have been removed since the last round.
     const calls = voters
       .filter(({ id }) => asked.includes(id))

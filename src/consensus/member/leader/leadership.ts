@@ -1,4 +1,3 @@
-import { deferred } from "../../../common/base/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 import { NONE, type Role, type SoftState } from "../../raft/index.ts";
 import type { TimePort } from "../ports.ts";
@@ -207,7 +206,7 @@ export class Leadership {
 
   /** Resolves like the attempt, or to undefined as soon as the leader changes or is lost. */
   async whileLeaderStays<T>(attempt: Promise<T>): Promise<T | undefined> {
-    const { promise, resolve } = deferred<undefined>();
+    const { promise, resolve } = Promise.withResolvers<undefined>();
     this.#attempts.add(resolve);
     try {
       return await Promise.race([attempt, promise]);

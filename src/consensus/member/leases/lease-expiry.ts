@@ -1,4 +1,3 @@
-import { deferred } from "../../../common/base/index.ts";
 import { api, encodeMessage, type Failure, REQUEST } from "../../../wire/proto/index.ts";
 import type { Checkpoint, Lease, Lessor } from "../../../state/lease/index.ts";
 import type { BasicLogger, TimePort } from "../ports.ts";
@@ -54,7 +53,7 @@ export class LeaseExpiry {
 
   /** Resolves to true when the expired lease is removed, or to false if that takes too long. */
   revoked(lease: Lease): Promise<boolean> {
-    const { promise, resolve } = deferred<boolean>();
+    const { promise, resolve } = Promise.withResolvers<boolean>();
     const until = this.#options.time.now() + this.#options.requestTimeoutMs;
     this.#waiting.push({ lease, until, done: resolve });
     return promise;
@@ -87,7 +86,7 @@ export class LeaseExpiry {
    * have stored. Resolves to undefined when the entry is applied, or else to its failure.
    */
   async clearCheckpoint(...leases: Lease[]): Promise<Failure | undefined> {
-    const { promise, resolve } = deferred<Failure | undefined>();
+    const { promise, resolve } = Promise.withResolvers<Failure | undefined>();
     const proposed = new Map(leases.map((lease) => [lease, this.#proposed.get(lease)]));
     const clearings = leases.map(({ id }) => ({ ID: id, remainingTTL: 0 }));
     this.#checkpoint(clearings, resolve);

@@ -1,4 +1,4 @@
-import { assert, deferred } from "../../../common/base/index.ts";
+import { assert } from "../../../common/base/index.ts";
 import type { Failure } from "../../../wire/proto/index.ts";
 import type { PeerTtls, TimePort } from "../ports.ts";
 
@@ -41,7 +41,7 @@ export class RenewalBatches {
   #begin(): Batch {
     const { time, send } = this.#options;
     const ids: bigint[] = [];
-    const closed = deferred<void>();
+    const closed = Promise.withResolvers<void>();
     time.soon(() => {
       if (this.#open?.ids === ids) this.#open = undefined;
       closed.resolve();

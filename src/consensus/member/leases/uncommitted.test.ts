@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { clusterTest, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
-import { deferred } from "../../../common/base/index.ts";
 import { MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
 
 const { LeaseGrant, LeaseTimeToLive } = RPC.Lease;
@@ -30,7 +29,7 @@ testWith({ size: 3, hasShortSlices: true })(
   async ({ leader, follower, sleep }) => {
     await leader.call(LeaseGrant, { ID, TTL: 2 });
     await sleep(100);
-    const turn = deferred<void>();
+    const turn = Promise.withResolvers<void>();
     const { nextTurn } = follower.time;
     const lease = follower.member.state.lessor.get(ID)!;
     follower.time.nextTurn = () =>

@@ -1,4 +1,3 @@
-import { deferred } from "../../../common/base/index.ts";
 import {
   CODE,
   type ConfChange,
@@ -359,7 +358,7 @@ export class Membership {
       if (failure !== undefined || isStopped()) return failure ?? fail("stopped");
     }
     const change = writeChange(wanted);
-    const { promise, resolve } = deferred<ChangeOutcome>();
+    const { promise, resolve } = Promise.withResolvers<ChangeOutcome>();
     this.#options.change(change, {
       check: () => {
         if (this.#hasChangeInLog()) return "later";

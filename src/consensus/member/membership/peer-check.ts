@@ -1,4 +1,3 @@
-import { deferred } from "../../../common/base/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import {
@@ -29,7 +28,7 @@ export interface PeerCheckOptions {
  */
 export class PeerCheck {
   readonly #options: PeerCheckOptions;
-  readonly #led = deferred<true>();
+  readonly #led = Promise.withResolvers<true>();
 
   constructor(options: PeerCheckOptions) {
     this.#options = options;

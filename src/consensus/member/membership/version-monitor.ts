@@ -1,4 +1,3 @@
-import { deferred } from "../../../common/base/index.ts";
 import { api, encodeMessage, type Failure, fail, REQUEST } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import {
@@ -61,7 +60,7 @@ export class VersionMonitor {
   #isMoving = false;
   #isEnding = false;
   #version: string;
-  readonly #known = deferred<void>();
+  readonly #known = Promise.withResolvers<void>();
 
   constructor(options: VersionMonitorOptions) {
     this.#options = options;

@@ -1,4 +1,4 @@
-import { deferred, jsonNumber } from "../../../common/base/index.ts";
+import { jsonNumber } from "../../../common/base/index.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { message, type RawNode, type ReadState } from "../../raft/index.ts";
@@ -76,7 +76,7 @@ export class LinearizableReads {
 
   /** `linearizable` as a promise, which resolves to undefined, or to the error. */
   caughtUp(): Promise<Failure | undefined> {
-    const { promise, resolve } = deferred<Failure | undefined>();
+    const { promise, resolve } = Promise.withResolvers<Failure | undefined>();
     this.linearizable({ ready: () => resolve(undefined), fail: resolve });
     return promise;
   }

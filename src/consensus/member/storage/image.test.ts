@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
-import { deferred } from "../../../common/base/index.ts";
 import { readMeta } from "../../../storage/bolt/index.ts";
 import { ImageCancelled, PinnedImage } from "./image.ts";
 
@@ -40,7 +39,7 @@ serverTest(
   async ({ leader }) => {
     const { db } = leader.member;
     await leader.member.committed();
-    const disk = deferred<void>();
+    const disk = Promise.withResolvers<void>();
     const image = new PinnedImage(db.pin(), { read: () => disk.promise, close: () => {} });
     const holder = image.hold();
     const read = () => holder.read(2 * db.pageSize, new Uint8Array(db.pageSize));
@@ -57,7 +56,7 @@ serverTest(
 serverTest("a closed image keeps its pages until the read under way ends", async ({ leader }) => {
   const { db } = leader.member;
   await leader.member.committed();
-  const disk = deferred<void>();
+  const disk = Promise.withResolvers<void>();
   const holder = new PinnedImage(db.pin(), { read: () => disk.promise, close: () => {} }).hold();
   const reading = holder.read(2 * db.pageSize, new Uint8Array(db.pageSize));
   holder.close();

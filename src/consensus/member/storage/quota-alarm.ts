@@ -1,4 +1,3 @@
-import { deferred } from "../../../common/base/index.ts";
 import { api, encodeMessage, REQUEST } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { BasicLogger, TextPort } from "../ports.ts";
@@ -86,7 +85,7 @@ export class QuotaAlarm {
 
   #propose(action: number, memberId = this.#options.memberId): Promise<void> {
     const { propose } = this.#options;
-    const { promise, resolve } = deferred<void>();
+    const { promise, resolve } = Promise.withResolvers<void>();
     const request = encodeMessage(api.AlarmRequest, {
       action,
       memberID: memberId,

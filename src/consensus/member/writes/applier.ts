@@ -1,4 +1,4 @@
-import { type Deferred, deferred, type Slices } from "../../../common/base/index.ts";
+import type { Slices } from "../../../common/base/index.ts";
 import {
   type ConfChange,
   type ConfState,
@@ -70,7 +70,7 @@ export class Applier {
   readonly #overtime: Overtime;
   readonly #queue: Batch[] = [];
   #running = false;
-  #idle: Deferred<void> | undefined;
+  #idle: PromiseWithResolvers<void> | undefined;
   #isStopped = false;
   /** The result of the last entry. */
   #applied: Applied = { error: undefined, message: undefined };
@@ -93,7 +93,7 @@ export class Applier {
 
   /** Runs work after all entries that were pushed before. No entry is applied during it. */
   alone(work: () => Promise<void>): Promise<void> {
-    const { promise, resolve } = deferred<void>();
+    const { promise, resolve } = Promise.withResolvers<void>();
     this.#queue.push({ entries: [], work, done: resolve });
     this.wake();
     return promise;
@@ -112,7 +112,7 @@ export class Applier {
   /** Resolves when nothing is left to do. */
   idle(): Promise<void> {
     if (!this.#running) return Promise.resolve();
-    this.#idle ??= deferred<void>();
+    this.#idle ??= Promise.withResolvers<void>();
     return this.#idle.promise;
   }
 

@@ -1,4 +1,4 @@
-import { bytesToBase64, bytesToText, deferred, textToBytes } from "../../../common/base/index.ts";
+import { bytesToBase64, bytesToText, textToBytes } from "../../../common/base/index.ts";
 import {
   api,
   decodeMessage,
@@ -121,7 +121,7 @@ export class Logins {
    * `simpleToken` is empty.
    */
   #propose(name: string, simpleToken: string): Promise<string | Failure> {
-    const { promise, resolve } = deferred<string | Failure>();
+    const { promise, resolve } = Promise.withResolvers<string | Failure>();
     const request = encodeMessage(api.InternalAuthenticateRequest, { name, simpleToken });
     this.#member.propose(REQUEST.authenticate, request, {
       fail: resolve,

@@ -1,4 +1,4 @@
-import { concatBytes, copyBytes, deferred } from "../../../common/base/index.ts";
+import { concatBytes, copyBytes } from "../../../common/base/index.ts";
 import type { Caller, Message, ServerCall, Span } from "../../../wire/grpc/index.ts";
 import {
   api,
@@ -59,7 +59,7 @@ function refusalFor(failure: Failure): Refused {
 class InnerCall implements UnaryCall {
   readonly caller: Caller;
   readonly isPrompt = true;
-  readonly answer = deferred<Uint8Array>();
+  readonly answer = Promise.withResolvers<Uint8Array>();
   span: Span | undefined;
   readonly #outer: ServerCall;
   readonly #isWrite: boolean;
@@ -203,7 +203,7 @@ export class LocalClient {
     this.assertWaiting();
     const { hub, permits } = this.#context.watches.ports;
     const { key, rangeEnd = NO_END, startRevision } = watched;
-    const { promise, resolve, reject } = deferred<T>();
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
     const sink: WatchSink = {
       events: (watcher, revision, { fields }) => {
         if (!permit.confirm(watcher)) return true;

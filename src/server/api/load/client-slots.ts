@@ -1,4 +1,3 @@
-import { deferred } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import { whileOpen } from "../streams.ts";
 
@@ -27,7 +26,7 @@ export class ClientSlots {
     this.#clients.set(address, client);
     if (client.taken < SLOTS_PER_CLIENT) client.taken++;
     else {
-      const { promise, resolve: start } = deferred<void>();
+      const { promise, resolve: start } = Promise.withResolvers<void>();
       client.waiting.add(start);
       await whileOpen(call, promise);
       // A call that is still in the queue has ended without a slot.

@@ -1,4 +1,3 @@
-import { deferred } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 
@@ -50,7 +49,7 @@ export class FairQueue {
    * `work` runs. `user` must exist, but the caller need not have proved to be that user.
    */
   run<T>(call: Requester, work: () => Promise<T>, user = ""): Promise<T | Failure> {
-    const { promise, resolve } = deferred<T | Failure>();
+    const { promise, resolve } = Promise.withResolvers<T | Failure>();
     const host = hostOf(call.caller.address);
     const hosts = this.#waiting.get(user) ?? new Map<string, JobList>();
     const list: JobList = hosts.get(host) ?? { jobs: [], isOldestNext: true };

@@ -1,4 +1,3 @@
-import { deferred } from "../../../common/base/index.ts";
 import { CODE, type Failure, fail } from "../../../wire/proto/index.ts";
 import type { Member } from "../../../consensus/member/index.ts";
 import type { SchemaAnswer, SchemaJob, SchemaPort } from "./port.ts";
@@ -74,7 +73,7 @@ export class SchemaQueue {
     const share = request.isOptional ? OPTIONAL_SHARE : 1;
     const isFull = own.jobs.length >= JOBS_MAX * share || own.bytes >= BYTES_MAX * share;
     if (isFull) return Promise.resolve(failed(fail("tooManyRequests")));
-    const { promise, resolve } = deferred<Outcome>();
+    const { promise, resolve } = Promise.withResolvers<Outcome>();
     own.jobs.push({ request, resolve, deadline: this.#member.now() + WAIT_MS_MAX });
     own.bytes += request.bytes;
     this.#owners.set(request.owner, own);

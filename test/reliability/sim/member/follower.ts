@@ -1,5 +1,5 @@
 /** A real member that follows a fake leader. The test decides what the leader sends. */
-import { Arena, bytesToKey, concatBytes, deferred } from "../../../../src/common/base/index.ts";
+import { Arena, bytesToKey, concatBytes } from "../../../../src/common/base/index.ts";
 import { toEnd } from "../../../../src/common/base/testkit.ts";
 import { Logger } from "../../../../src/common/observe/index.ts";
 import type { Member, PeerInbox, SnapshotSink } from "../../../../src/consensus/member/index.ts";
@@ -61,7 +61,7 @@ export class Follower {
   }
 
   ask({ field, bytes }: Request): Promise<boolean> {
-    const { promise, resolve } = deferred<boolean>();
+    const { promise, resolve } = Promise.withResolvers<boolean>();
     this.member.propose(field, bytes, {
       settle: () => {
         this.promises.puts++;
@@ -172,7 +172,7 @@ export async function follow(options: {
   readonly work: (follower: Follower) => Promise<void>;
 }): Promise<DiskCalls> {
   const { disk, seed, fault, work, promises = { acknowledged: 0, puts: 0 } } = options;
-  const ended = deferred<unknown>();
+  const ended = Promise.withResolvers<unknown>();
   const time = new SimTime(options.timing ?? seed, ended.reject);
   const io = new DiskCalls({ disk, time, seed, fault, onEnd: () => ended.resolve(undefined) });
   const live = async () => {

@@ -1,4 +1,4 @@
-import { deferred, Prng } from "../../../../src/common/base/index.ts";
+import { Prng } from "../../../../src/common/base/index.ts";
 import type { Member } from "../../../../src/consensus/member/index.ts";
 import { Logger } from "../../../../src/common/observe/index.ts";
 import { bootIn } from "../../../../src/server/data-dir/boot.ts";
@@ -52,7 +52,7 @@ export class Life {
 
   /** Proposes a request. Resolves to whether there was an answer, which the ledger records. */
   ask({ field, bytes }: Request): Promise<boolean> {
-    const { promise, resolve } = deferred<boolean>();
+    const { promise, resolve } = Promise.withResolvers<boolean>();
     this.member.propose(field, bytes, {
       settle: (applied) => {
         const index = this.member.state.appliedIndex;
@@ -111,7 +111,7 @@ export async function live(options: {
   work: (life: Life) => Promise<void>;
 }): Promise<Outcome> {
   const { disk, ledger, seed, fault, work, opened = () => {} } = options;
-  const ended = deferred<{ end: End; error: unknown }>();
+  const ended = Promise.withResolvers<{ end: End; error: unknown }>();
   const time = new SimTime(seed, ended.reject);
   const calls = new DiskCalls({
     disk,
