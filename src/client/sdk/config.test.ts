@@ -39,6 +39,22 @@ test("the schema decides whether an empty key with a last slash is a marker", as
   assert.deepEqual([paths.value, pools.value], [{ api: "" }, {}]);
 });
 
+test("a configuration takes the parts of a deployment as one change", async (t) => {
+  const client = clientOf(t, member);
+  const record = "parts//.quord-progress-1/";
+  for (const name of ["a", "b"]) await client.put(`parts/${name}`, "old");
+  const told: unknown[] = [];
+  const onChange = (value: unknown) => told.push(value);
+  await using config = await watchConfig(client, "parts/", z.unknown(), { onChange });
+  await client.txn().do(op.put("parts/a", "new"), op.put(record, "1")).commit();
+  await assert.rejects(watchConfig(client, "parts/", z.unknown()), { name: "UnavailableError" });
+  await client.put("parts/b", "new");
+  await client.delete(record);
+  await until(() => told.length > 0);
+  assert.deepEqual(told, [{ a: "new", b: "new" }]);
+  assert.deepEqual(config.value, told[0]);
+});
+
 test("a configuration changes atomically, and only to valid states", async (t) => {
   const client = clientOf(t, member);
   const set = (min: number, max: number) =>

@@ -2,9 +2,11 @@ import { isUtf8 } from "node:buffer";
 import {
   bytesToHex,
   isFileRecord,
+  isProgressRecord,
   quoteText,
   withoutFolderMarkers,
 } from "../../../common/base/index.ts";
+import { CODE } from "../../../wire/proto/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import type { LiveCopy } from "../api/copies.ts";
 import { UnavailableError, ValidationError } from "../api/errors.ts";
@@ -121,6 +123,10 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
   #stored: Leaves | undefined;
   /** The keys from which `value` was built. */
   #adopted: Leaves | undefined;
+  /** While there are any, a deployment in parts has changed only some keys. */
+  readonly #progressRecords = new Set<string>();
+  /** The changes that are in no step yet: at most one for each key. */
+  readonly #held = new Map<string, Leaf | undefined>();
 
   constructor(core: Core, prefix: string, schema: Schema<T>, options: ConfigOptions<T>) {
     super(core, rangeOf({ prefix }), options, async () => this.#cache?.saved);
@@ -159,7 +165,10 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
 
   protected async apply(changes: readonly WatchEvent[], revision: number): Promise<void> {
     const steps = this.#stepsOf(changes);
-    if (steps.length === 0) {
+    if (steps.length === 0 && this.#progressRecords.size > 0) {
+      const message = `a deployment in parts has changed only some keys of ${this.#prefix}`;
+      this.#starting?.reject(new UnavailableError(message, CODE.unavailable, false));
+    } else if (steps.length === 0) {
       if (this.#stored === undefined) await this.#advance([{ revision, edits: [] }]);
       else if (this.#stored === this.#adopted) this.revision = revision;
     } else if (isCostly(this.#stored, steps)) await this.#advance(steps);
@@ -168,24 +177,31 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
 
   /**
    * Groups changes by revision. A prefix that ends in a letter or a digit matches whole names only:
-   * `shop` matches `shop/a`, but not `shopping/a`. File records are left out.
+   * `shop` matches `shop/a`, but not `shopping/a`. File records are left out. The parts of a
+   * deployment form one step.
    */
   #stepsOf(changes: readonly WatchEvent[]): Step[] {
     const prefix = this.#prefix;
     const isWord = /[\p{L}\p{N}]$/u.test(prefix);
     const isOwn = (key: string): boolean => !isWord || `${key}/`.startsWith(`${prefix}/`);
-    const own = changes.filter(({ key }) => isOwn(key) && !isFileRecord(key));
-    return Array.from(
-      Map.groupBy(own, (change) => change.revision),
-      ([revision, group]) => ({
-        revision,
-        edits: group.map(({ key, entry }) => {
-          const name = key.slice(prefix.length);
-          const text = entry && isUtf8(entry.bytes) ? entry.text : undefined;
-          return [name, entry && leafOf(name, text, this.#options.values)];
-        }),
-      }),
-    );
+    const own = changes.filter(({ key }) => isOwn(key));
+    const steps: Step[] = [];
+    for (const [revision, group] of Map.groupBy(own, (change) => change.revision)) {
+      for (const change of group) this.#note(change);
+      if (this.#progressRecords.size > 0 || this.#held.size === 0) continue;
+      steps.push({ revision, edits: [...this.#held] });
+      this.#held.clear();
+    }
+    return steps;
+  }
+
+  #note({ key, entry }: WatchEvent): void {
+    if (isProgressRecord(key) && entry) this.#progressRecords.add(key);
+    else this.#progressRecords.delete(key);
+    if (isFileRecord(key)) return;
+    const name = key.slice(this.#prefix.length);
+    const text = entry && isUtf8(entry.bytes) ? entry.text : undefined;
+    this.#held.set(name, entry && leafOf(name, text, this.#options.values));
   }
 
   /**
