@@ -19,7 +19,8 @@ import {
 import { RangeFollower } from "./range-follower.ts";
 import { covers, rangeOfSelection, type Selection } from "./selection.ts";
 
-const PAGE_SIZE = 500;
+/** The values may be large files, and a page that takes too long would be asked for without end. */
+const PAGING = { pageSize: 500, firstPageSize: 8, pageBytes: 1024 * 1024 };
 /** The timeout of one read. */
 const READ_MS = 5_000;
 /** In a copy of several prefixes, the pause after they were read again for a change. */
@@ -359,7 +360,7 @@ async function addPages(
   range: KeyRange & Pick<Init<api.RangeRequest>, "minModRevision">,
   read: Read,
 ): Promise<Pairs> {
-  for await (const page of pagesOf(range, { pageSize: PAGE_SIZE }, read))
+  for await (const page of pagesOf(range, PAGING, read))
     for (const it of page.map(copyOf)) pairs.set(it.key, it);
   return pairs;
 }

@@ -1,8 +1,7 @@
 import { anyTextToBytes, bytesToAnyText, isProgressRecord } from "../../common/base/index.ts";
 import { type api, prefixRange } from "../../wire/proto/index.ts";
-import { folderPrefix, ifForbidden, pipelined, type Read } from "../core/index.ts";
+import { folderPrefix, ifForbidden, pagesOf, pipelined, type Read } from "../core/index.ts";
 import { rangeOfSelection, type Selection } from "../recipes/index.ts";
-import { list } from "../transfer/index.ts";
 import { readRows } from "./rows.ts";
 import {
   changesIn,
@@ -18,6 +17,9 @@ import {
   valueKeyOf,
   valuesOf,
 } from "./stage.ts";
+
+/** The first page is short, because the values may be large files. */
+const PAGING = { pageSize: 1000, firstPageSize: 8 };
 
 /** A stage that was half written at `revision`, or of which a changed key had its base revision. */
 export interface OpenStage {
@@ -158,6 +160,12 @@ export async function pairsByKey(
   selection: Selection,
   revision: number,
 ): Promise<Map<string, api.KeyValue>> {
-  const { pairs } = await list(read, rangeOfSelection(selection), revision);
-  return new Map(pairs.map((pair) => [bytesToAnyText(pair.key), pair]));
+  const pairs = new Map<string, api.KeyValue>();
+  for await (const page of pagesOf(
+    rangeOfSelection(selection),
+    { ...PAGING, at: { revision } },
+    read,
+  ))
+    for (const pair of page) pairs.set(bytesToAnyText(pair.key), pair);
+  return pairs;
 }
