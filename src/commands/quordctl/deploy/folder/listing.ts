@@ -8,7 +8,7 @@
 /** Each `path` is within the deployed folder, and has slashes between its parts. */
 export interface Listing {
   readonly files: ListedFile[];
-  /** Each ends in a slash. Git has no empty folders, so these lie outside repositories. */
+  /** Each ends in a slash. In a repository, these are tracked folders of which no file is taken. */
   readonly emptyFolders: string[];
   readonly leftOut: LeftOut[];
   /** With any of these, the folder cannot be deployed. */

@@ -100,6 +100,12 @@ test("--include takes what is ignored, also in an ignored folder, and --exclude 
   assertLists(dir, [...taken, ...excluded, ...ignored], patterns);
 });
 
+test("a tracked folder stays if all of its files are excluded", () => {
+  const dir = repositoryOf({ a: "", "conf.d/README.md": "" }, { "new/README.md": "" });
+  const excluded = ["conf.d/README.md (excluded)", "new/README.md (excluded)"];
+  assertLists(dir, ["a", "conf.d/", ...excluded], { exclude: ["*.md"] });
+});
+
 test("a link is followed to what the repository tracks, and to nothing else", () => {
   const outside = writeTree(freshDir(), { secret: "" });
   const links = {

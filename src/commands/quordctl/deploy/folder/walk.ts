@@ -112,8 +112,9 @@ class Walk {
         this.#refuse(inner, unreadable(inner, error, { isLink: entry.isSymbolicLink() }));
       }
     }
-    const isTakenWhole = inside.repository === undefined && place.leftOutAs === undefined;
-    if (path !== "" && isTakenWhole && this.#takenCount === takenBefore)
+    // A program may need a tracked folder, although all of its files are excluded.
+    const belongs = place.leftOutAs === undefined && (inside.repository?.tracks(real) ?? true);
+    if (path !== "" && belongs && this.#takenCount === takenBefore)
       this.#listing.emptyFolders.push(`${path}/`);
   }
 
