@@ -1,6 +1,6 @@
 /** Where a target is. */
 import * as fs from "node:fs/promises";
-import { basename, dirname, isAbsolute, join, resolve } from "node:path";
+import { basename, dirname, isAbsolute, join } from "node:path";
 import { ifMissing } from "./calls.ts";
 import type { Access } from "./permissions.ts";
 import { ROOT } from "./tree.ts";
@@ -34,12 +34,13 @@ export function pathOf({ root, fileName }: Place, name: string): string {
   return name === ROOT ? root : join(root, fileName ?? name);
 }
 
-/** As `realpath`, but the file, and the file that a link names, need not exist. */
+/** As `realpath`, but the file, its folders, and the file that a link names need not exist. */
 export async function followLinks(path: string): Promise<string> {
   const real = await fs.realpath(path).catch(ifMissing);
   if (real !== undefined) return real;
   const link = await fs.readlink(path).catch(ifMissing);
-  if (link === undefined) return resolve(path);
-  // `resolve` would remove `..` without following links, which could lead into an endless loop.
+  if (link === undefined)
+    return path === dirname(path) ? path : join(await followLinks(dirname(path)), basename(path));
+  // `join` would remove `..` without following links, which could lead into an endless loop.
   return followLinks(isAbsolute(link) ? link : `${await fs.realpath(dirname(path))}/${link}`);
 }
