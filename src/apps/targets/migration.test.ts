@@ -35,6 +35,16 @@ test("the open stage of a folder can be undone", async () => {
   assert.equal(disk.modeOf("gone"), 0o640);
 });
 
+test("the folders that only an open stage has brought go with it", async () => {
+  const disk = new Disk({
+    a: "1",
+    "d/b": "2",
+    ".folder.quord-files": json({ ...MANIFEST, added: ["d/b"] }),
+  });
+  await disk.unstage();
+  assert.deepEqual(disk.listing, { a: "1" });
+});
+
 for (const isCommitted of [false, true]) {
   test(`a replacement that was killed ${isCommitted ? "after" : "before"} its end is whole`, async () => {
     const files = ["a", "d/b", ".folder.quord-files"].map((name, i) => ({

@@ -22,7 +22,7 @@ import { linesOf, type Manifest, ManifestBuilder } from "./manifest.ts";
 import type { Place, TargetSpec } from "./place.ts";
 import { permissionsIn } from "./scanner.ts";
 import { damaged, servicesOfVersion1, type StateFolder } from "./state-folder.ts";
-import { fileNameProblem } from "./tree.ts";
+import { fileNameProblem, parentOf } from "./tree.ts";
 import { saveUndo } from "./undo.ts";
 
 const FOLDER_MANIFEST = ".folder.quord-files";
@@ -96,7 +96,13 @@ async function readFolderManifest(path: string): Promise<Manifest | undefined> {
   const manifest = new ManifestBuilder();
   for (const name of files) manifest.own.set(name, { kind: "file" });
   for (const name of folders) manifest.own.set(name, { kind: "folder", isMade: true });
-  for (const name of added) manifest.unstaged.set(name, { state: ABSENT });
+  // Version 1 does not say which folders a stage has made. They are those without an earlier file.
+  const earlier = new Set(files).difference(new Set(added));
+  for (const { name } of [...replaced, ...unstaged]) earlier.add(name);
+  // A set's loop also visits what is added during it.
+  for (const name of earlier) earlier.add(parentOf(name));
+  for (const name of [...added, ...folders.filter((folder) => !earlier.has(folder))])
+    manifest.unstaged.set(name, { state: ABSENT });
   for (const saved of replaced) manifest.unstaged.set(saved.name, { state: stateOf(saved) });
   for (const saved of unstaged)
     manifest.unstaged.set(saved.name, { own: { kind: "file" }, state: stateOf(saved) });
