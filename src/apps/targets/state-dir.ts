@@ -11,7 +11,7 @@ const NAME = "quord-agent";
 const VOLATILE_TYPES = new Set([0x794c7630, 0x01021994]);
 
 /** Windows has no such number. */
-const uid = (): number | undefined => process.getuid?.();
+const uid = (): number | undefined => process.geteuid?.();
 
 /** The first usual place that this user may write. It need not exist yet. */
 export async function defaultStateDir(): Promise<string> {
@@ -28,6 +28,18 @@ export async function defaultStateDir(): Promise<string> {
     if (dir !== undefined) return dir;
   }
   throw new Error("the agent finds no directory for its own files: set state-dir");
+}
+
+/**
+ * The folder in a state directory for this user's targets. A second user, such as root in a run
+ * with `--once`, gets its own, or one agent would leave files that the other cannot read.
+ */
+export async function targetsIn(dir: string): Promise<string> {
+  const usual = join(dir, "targets");
+  // Only root could take that name from the directory's owner without being asked to.
+  const candidates = uid() === 0 ? [usual, dir] : [usual];
+  const [first] = (await Promise.all(candidates.map((it) => fs.stat(it).catch(() => [])))).flat();
+  return first === undefined || first.uid === (uid() ?? first.uid) ? usual : `${usual}-${uid()}`;
 }
 
 /** Makes this user's folder in one that all users may write. Undefined if that cannot be had. */

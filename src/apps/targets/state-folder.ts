@@ -20,7 +20,7 @@ import { readFileInTime, replacePrivateFile, syncFolderOf } from "../../common/f
 import { eachInSlices } from "../../common/timers/index.ts";
 import { ifMissing, makeFolders, removeAll } from "./calls.ts";
 import type { TargetSpec } from "./place.ts";
-import { defaultStateDir, STATE_MODE } from "./state-dir.ts";
+import { defaultStateDir, STATE_MODE, targetsIn } from "./state-dir.ts";
 import { fileNameProblem, ROOT } from "./tree.ts";
 
 const VERSION = 2;
@@ -36,6 +36,7 @@ type Owner = Pick<TargetSpec, "path" | "isFolder" | "stateDir">;
 export class StateFolder {
   readonly #spec: Owner;
   #dir: string | undefined;
+  #targets: string | undefined;
 
   constructor(spec: Owner) {
     this.#spec = spec;
@@ -50,8 +51,10 @@ export class StateFolder {
   /** The path of one of the files above, or of the folder itself. Makes nothing. */
   async pathOf(name: List | Mark | "claim" | "services" | "" = ""): Promise<string> {
     const target = resolve(this.#spec.path);
-    const folder = `${basename(target).slice(0, 40)}-${hash("sha256", target).slice(0, 16)}`;
-    return join(await this.dir(), "targets", folder, name);
+    // The names of a folder must not be taken for those of a file that later has its path.
+    const id = hash("sha256", this.#spec.isFolder ? `${target}/` : target).slice(0, 16);
+    this.#targets ??= await targetsIn(await this.dir());
+    return join(this.#targets, `${basename(target).slice(0, 40)}-${id}`, name);
   }
 
   /** Makes the folder if it is missing, and resolves with its path. */
