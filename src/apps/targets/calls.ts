@@ -1,6 +1,7 @@
 /** Calls on the disk that the files of this module share. */
 import * as fs from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { makeDirectoriesInPool } from "../../common/files/index.ts";
 
 /** Calls that end together wake the event loop once. More of them would make its turn long. */
@@ -22,6 +23,8 @@ export async function inBatches<T>(
     const results = await Promise.allSettled(calls);
     const failure = results.find((result) => result.status === "rejected");
     if (failure !== undefined) throw failure.reason;
+    // Work that needs no call on the disk would otherwise all happen in one turn.
+    if (!isDone) await setImmediate();
   }
 }
 
@@ -33,8 +36,14 @@ export async function makeFolders(folder: string, mode: number): Promise<void> {
     await fs.chmod(made, (await fs.stat(made)).mode | mode);
 }
 
-export function removeAll(path: string): Promise<void> {
-  return fs.rm(path, { force: true, recursive: true });
+/** Follows no link. A recursive `rm` would begin its calls for all files of a folder in one turn. */
+export async function removeAll(path: string): Promise<void> {
+  if (!(await fs.lstat(path).catch(ifMissing))?.isDirectory()) return fs.rm(path, { force: true });
+  const entries = await fs.readdir(path, { withFileTypes: true });
+  const files = entries.filter((entry) => !entry.isDirectory());
+  await inBatches(files, ({ name }) => fs.unlink(join(path, name)).catch(ifMissing));
+  for (const entry of entries) if (entry.isDirectory()) await removeAll(join(path, entry.name));
+  await fs.rmdir(path);
 }
 
 export function ifMissing(error: NodeJS.ErrnoException): undefined {

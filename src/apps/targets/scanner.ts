@@ -1,5 +1,5 @@
 /** Reads the states of names in a target. It follows no link, and reads no unchanged file again. */
-import { lstat as lstatWithCallback, type Stats } from "node:fs";
+import { lstat as lstatWithCallback, readFile as readWithCallback, type Stats } from "node:fs";
 import * as fs from "node:fs/promises";
 import { promisify } from "node:util";
 import { ifMissing, inBatches } from "./calls.ts";
@@ -10,8 +10,9 @@ import { isSameBytes, parentOf, ROOT, type Tree } from "./tree.ts";
 /** The coarsest clock of a file system. A write within one tick can leave the times as they were. */
 const CLOCK_TICK_MS = 2_000;
 
-/** It takes half the CPU time of the call in `fs/promises`. */
+/** These take half the CPU time of the calls in `fs/promises`. */
 const lstat = promisify(lstatWithCallback);
+const readFile = promisify(readWithCallback);
 
 interface Seen {
   readonly state: Extract<FileState, Present>;
@@ -63,7 +64,7 @@ export class Scanner {
     const seen = this.#seen.get(name);
     if (seen?.stamp === stamp) return seen.state;
     const isSettled = stats.ctimeMs < Date.now() - CLOCK_TICK_MS;
-    const read = { bytes: await fs.readFile(path) };
+    const read = { bytes: await readFile(path) };
     const wanted = expected?.files.get(name);
     const { bytes } = wanted !== undefined && isSameBytes(read, wanted) ? wanted : read;
     return this.#note(name, { kind: "file", permissions, bytes }, isSettled ? stamp : undefined);
