@@ -2,23 +2,30 @@
  * The copy of a target that a check sees. It lies in the agent's state folder, so a file that the
  * check refuses is never where a program could load it.
  *
- * For `/etc/nginx/nginx.conf` the copy is `check-RANDOM/nginx/nginx.conf`. Each neighbour in
- * `/etc/nginx` and in `/etc` is there as a link, so `include mime.types` and `../ssl` work.
+ * For `/etc/nginx/nginx.conf` the copy is `check-RANDOM/root/etc/nginx/nginx.conf`. Each folder on
+ * that way admits the users whom its original admits, and has a link to each other name in the
+ * original. So `include mime.types` and `../ssl` work, also for a check of another user.
  */
 import type { Dirent } from "node:fs";
 import * as fs from "node:fs/promises";
-import { basename, dirname, join, relative, sep } from "node:path";
+import { basename, dirname, join, parse, relative, sep } from "node:path";
 import { ifMissing, inBatches, removeAll } from "./calls.ts";
 import type { Patch } from "./file-state.ts";
 import { applyPatch } from "./patch.ts";
+import { NEW_FOLDER, SETGID } from "./permissions.ts";
 import { followLinks, type Place } from "./place.ts";
 import { STATE_MODE } from "./state-dir.ts";
 import type { StateFolder } from "./state-folder.ts";
 import { ROOT } from "./tree.ts";
 
+/** A folder above the target's own gets no links if it has more names, as `/home` may have. */
+const FAR_NEIGHBOURS_MAX = 1_000;
+
 export interface CheckCopy {
   /** The copy of the folder, or of the single file. */
   readonly path: string;
+  /** What stands for `/`. A path in the copy is that of its original, with this before it. */
+  readonly base: string;
   remove(): Promise<void>;
 }
 
@@ -29,47 +36,44 @@ export async function makeCheckCopy(
   state: StateFolder,
 ): Promise<CheckCopy> {
   // Nobody else may enter before each file within has its final mode.
-  const top = await fs.mkdtemp(join(await state.make(), "check-"));
+  const top = await fs.mkdtemp(join(await fs.realpath(await state.make()), "check-"));
   const remove = (): Promise<void> => removeAll(top);
   try {
-    const root = join(top, basename(place.root) || "root");
+    const base = join(top, "root");
     // Validators go by the ending of the target, which the file behind a link may lack.
     const fileName = place.fileName && patch.keys().find((name) => name !== ROOT);
-    await linkNeighbours(dirname(place.root), top, basename(root));
+    const target = join(place.root, fileName ?? "");
+    await copyWayTo(target, base, Infinity);
+    const root = copyOf(place.root, base);
     if (fileName === undefined) {
       const skipped = await fs.realpath(await state.dir());
       await mirror({ root: place.root, skipped }, place.root, root).catch(ifMissing);
-    } else {
-      await fs.mkdir(root);
-      await fs.chmod(root, 0o755);
-      await linkNeighbours(place.root, root, fileName);
     }
     await applyPatch({ root, fileName }, patch, { isDurable: false });
-    const path = join(root, fileName ?? "");
-    const isPrivate = fileName !== undefined && ((await fs.stat(path)).mode & 0o004) === 0;
-    const around = fileName === undefined ? dirname(place.root) : place.root;
-    if (isPrivate || (await isOpenToAll(around))) await fs.chmod(top, STATE_MODE);
-    return { path, remove };
+    await fs.chmod(top, STATE_MODE);
+    return { path: copyOf(target, base), base, remove };
   } catch (error) {
     await remove();
     throw error;
   }
 }
 
-/** A neighbour that cannot be listed or linked matters only if the check says so. */
-async function linkNeighbours(folder: string, copy: string, except: string): Promise<void> {
-  const names = await fs.readdir(folder).catch(() => []);
-  const others = names.filter((name) => name !== except);
-  await inBatches(others, (name) =>
-    fs.symlink(join(folder, name), join(copy, name)).catch(() => {}),
-  );
-}
+const copyOf = (path: string, base: string): string =>
+  join(base, path.slice(parse(path).root.length));
 
-/** A file that all may read can still be private, through a folder above it. */
-async function isOpenToAll(folder: string): Promise<boolean> {
-  const stats = await fs.stat(folder).catch(ifMissing);
-  if (stats !== undefined && (stats.mode & 0o001) === 0) return false;
-  return folder === dirname(folder) || isOpenToAll(dirname(folder));
+/** Makes the copies of the folders above `path`. */
+async function copyWayTo(path: string, base: string, neighboursMax: number): Promise<void> {
+  const folder = dirname(path);
+  if (folder === path) return;
+  await copyWayTo(folder, base, FAR_NEIGHBOURS_MAX);
+  const copy = copyOf(folder, base);
+  await fs.mkdir(copy);
+  // A neighbour that cannot be listed or linked matters only if the check says so.
+  const names = await fs.readdir(folder).catch(() => []);
+  const others = names.length > neighboursMax ? [] : names.filter((it) => it !== basename(path));
+  await inBatches(others, (it) => fs.symlink(join(folder, it), join(copy, it)).catch(() => {}));
+  const mode = (await shareLike(folder, copy).catch(ifMissing)) ?? NEW_FOLDER.mode;
+  await fs.chmod(copy, (mode & ~0o022) | 0o700);
 }
 
 /** Real paths. `skipped` is the agent's directory, which lies within a target such as a home. */
@@ -83,14 +87,13 @@ async function mirror(original: Original, folder: string, copy: string): Promise
   const all = await fs.readdir(folder, { withFileTypes: true });
   await fs.mkdir(copy, { mode: 0o700 });
   // Only root may read `lost+found`, which a mounted volume has.
-  const entries = all.filter(
-    ({ name }) => name !== "lost+found" && join(folder, name) !== original.skipped,
-  );
+  const skipped = dirname(original.skipped) === folder ? basename(original.skipped) : undefined;
+  const entries = all.filter(({ name }) => name !== "lost+found" && name !== skipped);
   // An editor or the program may have removed a temporary file since the listing.
   await inBatches(entries, (it) => mirrorFile(original, it, join(copy, it.name)).catch(ifMissing));
   for (const { name } of entries.filter((entry) => entry.isDirectory()))
     await mirror(original, join(folder, name), join(copy, name)).catch(ifMissing);
-  await fs.chmod(copy, (await modeForCopy(folder, copy)) | 0o700);
+  await fs.chmod(copy, (await shareLike(folder, copy)) | 0o700);
 }
 
 async function mirrorFile({ root }: Original, entry: Dirent, to: string): Promise<void> {
@@ -101,13 +104,22 @@ async function mirrorFile({ root }: Original, entry: Dirent, to: string): Promis
 
 async function copyFile(from: string, to: string): Promise<void> {
   await fs.copyFile(from, to);
-  await fs.chmod(to, (await modeForCopy(from, to)) & 0o777);
+  await fs.chmod(to, (await shareLike(from, to)) & 0o777);
 }
 
-/** A copy may belong to another group than its original. That group gets what all users had. */
-async function modeForCopy(original: string, copy: string): Promise<number> {
-  const { mode, gid } = await fs.stat(original);
-  if (gid === (await fs.stat(copy)).gid) return mode;
+/**
+ * Gives a copy the owner of its original if that matters and the agent may, and resolves with the
+ * mode that admits no further users: another group than the original's gets what all users had.
+ */
+async function shareLike(original: string, copy: string): Promise<number> {
+  const { mode, uid, gid } = await fs.stat(original);
+  const made = await fs.stat(copy);
+  // A unit with SystemCallFilter=~@privileged is killed for a chown, so none is made without need.
+  const matters = (mode & 0o004) === 0 || (mode & SETGID) !== 0;
+  const isOther = uid !== made.uid || gid !== made.gid;
+  const isDue = matters && isOther && process.geteuid?.() === 0;
+  if (isDue) await fs.chown(copy, uid, gid).catch(() => {});
+  if (gid === (isDue ? await fs.stat(copy) : made).gid) return mode;
   return (mode & ~0o070) | ((mode & 0o007) << 3);
 }
 

@@ -28,6 +28,11 @@ export type Patch = ReadonlyMap<string, FileState>;
 
 export const ABSENT: FileState = { kind: "absent" };
 
+/** Throws the error of a name that could not be read, since it may have a file that must go. */
+export function assertKnown(found: FileState): void {
+  if (found.kind === "other" && found.error !== undefined) throw found.error;
+}
+
 /** Whether `found` needs no write to become `wanted`. An existing folder keeps its permissions. */
 export function isAlready(found: FileState, wanted: FileState): boolean {
   if (found.kind === "link" && wanted.kind === "link") return found.text === wanted.text;

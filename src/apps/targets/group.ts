@@ -2,10 +2,11 @@
  * Targets that change all or not at all. One rule makes that true across a crash:
  *
  *   No name changes unless a target of the group has the marker `undo`, and the patches that undo
- *   all changes were stored before that marker. Its removal is the commit.
+ *   all changes were stored before the first marker. The removal of the last one is the commit.
  */
 import { isDeepStrictEqual } from "node:util";
 import { systemErrorText } from "../../common/base/index.ts";
+import type { Install } from "./patch.ts";
 import type { TargetSpec } from "./place.ts";
 import { type Replacement, Target } from "./target.ts";
 
@@ -30,8 +31,11 @@ export class DiskError extends Error {
   }
 }
 
-/** Tests the copy of a new file or folder. Resolves with the error if it refuses the copy. */
-export type Check = (path: string) => Promise<Error | undefined>;
+/**
+ * Tests the copy of a new file or folder, and resolves with the error if it refuses the copy.
+ * `base` is as in `CheckCopy`.
+ */
+export type Check = (path: string, base: string) => Promise<Error | undefined>;
 
 export interface ReplaceOptions {
   /** Undefined for a target without a check. */
@@ -101,7 +105,6 @@ export class TargetGroup {
    * reads its includes. So a failed check runs again once the files that passed are in place.
    */
   async #checkAndInstall(all: readonly Replacement[], options: ReplaceOptions): Promise<void> {
-    const { target: first } = all[0]!;
     for (let left = all; left.length > 0;) {
       const failures = await this.#check(left, options);
       const passed = left.filter((one) => !failures.has(one));
@@ -113,15 +116,20 @@ export class TargetGroup {
       }
       if (left === all) {
         await this.#each(all, (one) => one.target.saveUndo(one));
-        await this.#step(first, first.state.mark("undo"));
+        // Each target has its own, since the group may have other members after a restart.
+        await this.#each(all, ({ target }) => target.state.mark("undo"));
       }
+      const installs = new Map<Replacement, Install>();
+      for (const one of passed)
+        installs.set(one, await this.#step(one.target, one.target.prepare(one)));
       // The marker is synced before the last renames, so a crash cannot lose the pending reload.
+      // It comes after the writes, or a full disk would restart the program for nothing.
       if (failure === undefined && options.needsReload)
         await this.#each(all, ({ target }) => target.state.mark("reload"));
-      await this.#each(passed, (one) => one.target.install(one));
+      await this.#each(passed, (one) => installs.get(one)!());
       left = [...failures.keys()];
     }
-    await this.#step(first, first.state.remove("undo"));
+    await this.#each(all, ({ target }) => target.state.remove("undo"));
   }
 
   async #check(
@@ -134,7 +142,9 @@ export class TargetGroup {
       if (check === undefined) continue;
       const copy = await this.#step(one.target, one.target.copyForCheck(one));
       this.#waitingSince = Infinity;
-      const failure = await check(copy.path).finally(() => this.#step(one.target, copy.remove()));
+      const failure = await check(copy.path, copy.base).finally(() =>
+        this.#step(one.target, copy.remove()),
+      );
       if (failure !== undefined) failures.set(one, failure);
     }
     return failures;

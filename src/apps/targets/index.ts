@@ -9,7 +9,7 @@
  */
 export { Claim } from "./claim.ts";
 export type { FileState } from "./file-state.ts";
-export { DiskError, TargetGroup } from "./group.ts";
+export { type Check, DiskError, TargetGroup } from "./group.ts";
 export type { Access } from "./permissions.ts";
 export { pathOf, type TargetSpec } from "./place.ts";
 export { StateFolder } from "./state-folder.ts";

@@ -5,15 +5,23 @@
  * nobody puts a link there between that look and the write, so only trusted users may write the
  * folder. A patch may be interrupted and applied again.
  */
-import { randomBytes } from "node:crypto";
+import { hash, randomBytes } from "node:crypto";
 import type { Stats } from "node:fs";
 import * as fs from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { quoteText } from "../../common/base/index.ts";
 import { syncFolderOf } from "../../common/files/index.ts";
+import { eachInSlices } from "../../common/timers/index.ts";
 import { ifMissing, inBatches, makeFolders } from "./calls.ts";
-import { type FileState, isAlready, type Patch, type Permissions } from "./file-state.ts";
-import { NEW_FOLDER } from "./permissions.ts";
+import {
+  ABSENT,
+  assertKnown,
+  type FileState,
+  isAlready,
+  type Patch,
+  type Permissions,
+} from "./file-state.ts";
+import { NEW_FOLDER, SETGID } from "./permissions.ts";
 import { pathOf, type Place } from "./place.ts";
 import { Scanner } from "./scanner.ts";
 import { parentOf, ROOT } from "./tree.ts";
@@ -21,18 +29,36 @@ import { parentOf, ROOT } from "./tree.ts";
 /**
  * A new file has this name, and a random ending, until its rename. It is made in the target, since
  * no rename crosses a mount point, and so that it gets the group, ACL and label of its folder.
+ * The hash tells it from the new files of another target in the same folder.
  */
-const TEMPORARY = ".quord-new-";
-const SETGID = 0o2000;
+function temporaryOf({ root, fileName = "" }: Place): string {
+  return `.quord-new-${hash("sha256", `${root}/${fileName}`).slice(0, 8)}-`;
+}
 
-/** All files are written before the first name changes, so a full disk changes none. */
-export async function applyPatch(
+interface PatchOptions {
+  readonly isDurable: boolean;
+}
+
+/** Changes the names of a patch whose files are written. */
+export type Install = () => Promise<void>;
+
+export async function applyPatch(place: Place, patch: Patch, options: PatchOptions): Promise<void> {
+  const install = await preparePatch(place, patch, options);
+  await install();
+}
+
+/** Writes all new files under temporary names, so that a full disk changes no name. */
+export async function preparePatch(
   place: Place,
   patch: Patch,
-  { isDurable }: { readonly isDurable: boolean },
-): Promise<void> {
+  { isDurable }: PatchOptions,
+): Promise<Install> {
   const found = await new Scanner().scan(place, patch.keys());
-  const due = [...patch].filter(([name, state]) => !isAlready(found.get(name)!, state));
+  const due: [string, FileState][] = [];
+  await eachInSlices(patch, ([name, state]) => {
+    assertKnown(found.get(name)!);
+    if (!isAlready(found.get(name)!, state)) due.push([name, state]);
+  });
   // In this order a folder stands before what it has.
   due.sort(([a], [b]) => (a < b ? -1 : 1));
   const made = due.filter(([, { kind }]) => kind !== "absent");
@@ -49,41 +75,50 @@ export async function applyPatch(
   };
   if (made.length > 0) await ensureFolder(ROOT);
 
+  const temporary = temporaryOf(place);
   const temporaries = new Map<string, string>();
-  await inBatches(made, async ([name, state]) => {
+  const writing = inBatches(made, async ([name, state]) => {
     if (state.kind === "folder") return;
     let folder = parentOf(name);
     while (found.get(folder)!.kind !== "folder" || !staysFolder(folder, patch))
       folder = parentOf(folder);
-    const path = join(pathOf(place, folder), TEMPORARY + randomBytes(8).toString("hex"));
+    const path = join(pathOf(place, folder), temporary + randomBytes(8).toString("hex"));
     temporaries.set(name, path);
     await create(path, state, { isDurable }).catch((error: Error) => {
       // Calls on an open file do not name it, and the temporary name would not help a person.
       throw Object.assign(error, { path: pathOf(place, name) });
     });
   });
+  await writing.catch(async (error: unknown) => {
+    // The undo of another target may need their space.
+    await inBatches(temporaries.values(), (path) => fs.unlink(path).catch(() => {}));
+    throw error;
+  });
 
-  for (const [name, state] of due.toReversed()) {
-    if (name !== ROOT && (await clear(pathOf(place, name), found.get(name)!, state)))
-      found.set(name, { kind: "absent" });
-  }
-  for (const [name, { kind }] of made) {
-    await ensureFolder(kind === "folder" ? name : parentOf(name));
-    if (kind !== "folder") await fs.rename(temporaries.get(name)!, pathOf(place, name));
-  }
-  if (!isDurable || due.length === 0) return;
-  const folders = [...found].filter(([, { kind }]) => kind === "folder");
-  await inBatches(folders, ([name]) => syncFolderOf(join(pathOf(place, name), TEMPORARY)));
-  if (patch.has(ROOT)) await syncFolderOf(place.root);
+  return async () => {
+    for (const [name, state] of due.toReversed()) {
+      if (name === ROOT || !needsClearing(found.get(name)!, state)) continue;
+      if (await clear(pathOf(place, name), found.get(name)!, state)) found.set(name, ABSENT);
+    }
+    for (const [name, { kind }] of made) {
+      await ensureFolder(kind === "folder" ? name : parentOf(name));
+      if (kind !== "folder") await fs.rename(temporaries.get(name)!, pathOf(place, name));
+    }
+    if (!isDurable || due.length === 0) return;
+    const folders = [...found].filter(([, { kind }]) => kind === "folder");
+    await inBatches(folders, ([name]) => syncFolderOf(join(pathOf(place, name), temporary)));
+    if (patch.has(ROOT)) await syncFolderOf(place.root);
+  };
 }
 
-/** Removes the temporary files that an interrupted `applyPatch` of these names has left. */
+/** Removes the temporary files that an interrupted patch of these names has left. */
 export async function removeTemporaries(place: Place, names: Iterable<string>): Promise<void> {
   const folders = await new Scanner().scan(place, new Set(Array.from(names, parentOf)));
+  const temporary = temporaryOf(place);
   for (const [name, { kind }] of folders) {
     if (kind !== "folder") continue;
     const folder = pathOf(place, name);
-    const left = (await fs.readdir(folder)).filter((one) => one.startsWith(TEMPORARY));
+    const left = (await fs.readdir(folder)).filter((one) => one.startsWith(temporary));
     await inBatches(left, (one) => fs.rm(join(folder, one), { force: true }));
   }
 }
@@ -96,8 +131,14 @@ function staysFolder(name: string, patch: Patch): boolean {
   return name === ROOT || (patch.get(name)?.kind ?? "folder") === "folder";
 }
 
+/** Whether something stands there that no rename replaces, and that the agent may remove. */
+function needsClearing({ kind }: FileState, wanted: FileState): boolean {
+  const isRenamedOver = wanted.kind === "file" || wanted.kind === "link";
+  return kind === "folder" || (!isRenamedOver && (kind === "file" || kind === "link"));
+}
+
 /**
- * Removes what no rename can replace, and resolves with whether the name is free. A folder that is
+ * Removes what stands under a name, and resolves with whether the name is free. A folder that is
  * only no longer wanted stays if somebody else has a file in it, or has mounted something on it.
  */
 async function clear(path: string, found: FileState, wanted: FileState): Promise<boolean> {
@@ -105,18 +146,12 @@ async function clear(path: string, found: FileState, wanted: FileState): Promise
     const removal = fs.rmdir(path).then(() => true);
     return wanted.kind === "absent" ? removal.catch(() => false) : removal;
   }
-  const isRenamedOver = wanted.kind === "file" || wanted.kind === "link";
-  if (isRenamedOver || found.kind === "absent" || found.kind === "other") return false;
   await fs.unlink(path).catch(ifMissing);
   return true;
 }
 
 /** A file begins with the mode 0600, so that no other user opens it before it has its owner. */
-async function create(
-  path: string,
-  state: FileState,
-  { isDurable }: { readonly isDurable: boolean },
-): Promise<void> {
+async function create(path: string, state: FileState, { isDurable }: PatchOptions): Promise<void> {
   if (state.kind === "link") return fs.symlink(state.text, path);
   if (state.kind !== "file") return;
   await using file = await fs.open(path, "wx", 0o600);
@@ -130,10 +165,18 @@ async function create(
 /** The umask does not count, since it could hide a file from those whom `owner` and `mode` name. */
 async function makeFolder(path: string, permissions: Permissions): Promise<void> {
   const { mode, uid = -1, gid = -1 } = permissions;
-  await fs.mkdir(path, { mode });
+  try {
+    await fs.mkdir(path, { mode });
+  } catch (error) {
+    // Another target in this folder may have made it meanwhile.
+    if ((await fs.lstat(path).catch(() => undefined))?.isDirectory()) return;
+    throw error;
+  }
   const made = await fs.stat(path);
   if (needsChown(made, permissions)) await fs.chown(path, uid, gid);
-  await fs.chmod(path, mode | (made.mode & SETGID));
+  // A chmod by a user outside the folder's group would clear its setgid bit.
+  const wanted = mode | (made.mode & SETGID);
+  if ((made.mode & 0o7777) !== wanted) await fs.chmod(path, wanted);
 }
 
 /** A unit with SystemCallFilter=~@privileged is killed even for a chown that changes nothing. */

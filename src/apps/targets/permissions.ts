@@ -1,11 +1,12 @@
 /** Decides the mode and the owner of a file. */
 import type { Owner, PathMatcher } from "../../common/files/index.ts";
 import { system } from "../../common/system/index.ts";
-import type { Permissions } from "./file-state.ts";
+import type { FileState, Permissions } from "./file-state.ts";
 
 /** Any key may hold a password, and the agent cannot tell which ones do. */
 const NEW_FILE_MODE = 0o600;
 export const NEW_FOLDER: Permissions = { mode: 0o755 };
+export const SETGID = 0o2000;
 
 /** The modes and the owner that an entry asks for. What it leaves out stays as in the old file. */
 export interface Access extends Partial<Owner> {
@@ -38,6 +39,28 @@ export function permissionsOf(
 
 export function mayExecute(mode: number): boolean {
   return (mode & 0o111) !== 0 || !system.hasFileModes;
+}
+
+/** Only root can give a file to another user. Any other agent writes a new file of its own. */
+export function mayGive(permissions: Permissions | undefined): Permissions | undefined {
+  const self = process.geteuid?.() ?? 0;
+  return self === 0 || (permissions?.uid ?? self) === self ? permissions : undefined;
+}
+
+/**
+ * An old state without the user or group that this agent cannot give it again, so that no undo fails
+ * for good. The mode reveals nothing to the agent's own group that the agent could not read.
+ */
+export function restorable(state: FileState): FileState {
+  const self = process.geteuid?.() ?? 0;
+  if (self === 0 || (state.kind !== "file" && state.kind !== "folder")) return state;
+  const { mode, uid, gid } = state.permissions;
+  const permissions = {
+    mode,
+    uid: uid === self ? uid : undefined,
+    gid: process.getgroups!().find((group) => group === gid),
+  };
+  return { ...state, permissions };
 }
 
 /** An owner such as `:shop` or `root:shop` has no purpose unless that group can read the file. */

@@ -2,6 +2,7 @@
 import { eachInSlices } from "../../common/timers/index.ts";
 import {
   ABSENT,
+  assertKnown,
   type FileState,
   isAlready,
   isSamePermissions,
@@ -10,7 +11,14 @@ import {
 } from "./file-state.ts";
 import type { Manifest, Own, Unstaged } from "./manifest.ts";
 import { inTheWay } from "./patch.ts";
-import { type Access, NEW_FOLDER, type OldFile, permissionsOf } from "./permissions.ts";
+import {
+  type Access,
+  mayGive,
+  NEW_FOLDER,
+  type OldFile,
+  permissionsOf,
+  restorable,
+} from "./permissions.ts";
 import { pathOf, type Place } from "./place.ts";
 import { parentOf, ROOT, type Tree, type TreeFile } from "./tree.ts";
 
@@ -90,7 +98,7 @@ class Planner {
     this.wantFolder(parentOf(name));
     const { place, disk } = this.#now;
     const before = disk.get(name)!;
-    if (before.kind === "other" && before.error) throw before.error;
+    assertKnown(before);
     if (before.kind === "other" || (before.kind === "folder" && place.fileName !== undefined))
       throw new Error(`${pathOf(place, name)} is not a regular file`);
     const old = this.#oldFile(name, { isExecutable });
@@ -120,6 +128,7 @@ class Planner {
   dropIfUnwanted(name: string, own: Own): void {
     if (this.#own.has(name)) return;
     const before = this.#now.disk.get(name)!;
+    assertKnown(before);
     const unstaged = this.#now.manifest.unstaged.get(name);
     const isRemovable = own.kind === "file" || own.isMade === true || this.#isBelowFile(name);
     if (before.kind !== own.kind || !isRemovable) return this.#set(name, before, undefined);
@@ -146,7 +155,7 @@ class Planner {
       this.#isOwnChanged = true;
     // The target's own folder stays when a stage is undone, since a program may watch or mount it.
     if (this.#wish.isStaged && (isChange || !isSameRole) && name !== ROOT)
-      this.#unstaged.getOrInsert(name, { own: old, state: before });
+      this.#unstaged.getOrInsert(name, { own: old, state: restorable(before) });
   }
 
   #oldFile(name: string, { isExecutable }: Pick<TreeFile, "isExecutable">): OldFile {
@@ -187,10 +196,4 @@ const isMadeOwn = (own: Own | undefined): boolean => own?.kind === "folder" && o
 function isSameOwn(a: Own | undefined, b: Own | undefined): boolean {
   const isSameKind = a?.kind === b?.kind;
   return isSameKind && isExecutableOwn(a) === isExecutableOwn(b) && isMadeOwn(a) === isMadeOwn(b);
-}
-
-/** Only root can give a file to another user. Any other agent writes a new file of its own. */
-function mayGive(permissions: Permissions | undefined): Permissions | undefined {
-  const self = process.getuid?.() ?? 0;
-  return self === 0 || (permissions?.uid ?? self) === self ? permissions : undefined;
 }

@@ -166,7 +166,7 @@ describe("a check", () => {
     assert.deepEqual(seen, ["new", "beside", "above"]);
   });
 
-  test("has a copy that is as private as a folder above the target", async () => {
+  test("has a copy that is as private as the folder above the target", async () => {
     const disk = new Disk({ a: "1" });
     fs.chmodSync(join(disk.out, ".."), 0o700);
     const check = async (path: string) =>

@@ -7,7 +7,7 @@ import { type CheckCopy, makeCheckCopy } from "./check-copy.ts";
 import type { FileState } from "./file-state.ts";
 import { linesOf, type Manifest, ManifestBuilder, type ManifestLine } from "./manifest.ts";
 import { manifestOfVersion1, migrate } from "./migration.ts";
-import { applyPatch, inTheWay, removeTemporaries } from "./patch.ts";
+import { applyPatch, type Install, inTheWay, preparePatch, removeTemporaries } from "./patch.ts";
 import { mayExecute } from "./permissions.ts";
 import { followLinks, pathOf, type Place, placeOf, type TargetSpec } from "./place.ts";
 import { type Change, type Plan, planTree, planUnstaging } from "./plan.ts";
@@ -50,6 +50,8 @@ export class Target {
   #inUse: Tree | undefined;
   /** The manifest of the last `accept`. */
   #accepted: Manifest | undefined;
+  /** From a start without a manifest until the first `accept`. An earlier state may be lost. */
+  #isNew = false;
   readonly #drifts = new Map<string, Drift>();
   /** The names that `inspect` has not looked at in its present round. */
   #uninspected: Iterator<string> = [].values();
@@ -75,7 +77,8 @@ export class Target {
 
   /** Call this once after the first `settle`. */
   async start(): Promise<void> {
-    const isKnown = !this.spec.isFolder || (await this.state.has("manifest"));
+    this.#isNew = !(await this.state.has("manifest"));
+    const isKnown = !this.spec.isFolder || !this.#isNew;
     this.#inUse = isKnown && this.spec.noticesEdits ? await this.read() : undefined;
   }
 
@@ -148,13 +151,13 @@ export class Target {
     return saveUndo(this.state, patchOf(changes, "before"));
   }
 
-  /** The new manifest counts only from a `settle` that undoes nothing. */
-  async install({ place, changes, manifest }: Replacement): Promise<void> {
-    await applyPatch(place, patchOf(changes, "after"), { isDurable: true });
+  /** Writes all that needs space. The new manifest counts only from a `settle` that undoes nothing. */
+  async prepare({ place, changes, manifest }: Replacement): Promise<Install> {
     if (!(await this.#isStored(manifest))) await this.state.write("next", linesOf(manifest));
+    return preparePatch(place, patchOf(changes, "after"), { isDurable: true });
   }
 
-  /** Takes back an `install`, even half of one. It may be interrupted and repeated. */
+  /** Takes back a replacement, even half of one. It may be interrupted and repeated. */
   async undo(): Promise<void> {
     await this.state.remove("next");
     const patch = await readUndo(this.state);
@@ -174,11 +177,13 @@ export class Target {
   }
 
   /** Call this when the disk has the tree, and the program has it or is due for a reload. */
-  async accept({ tree, manifest, changes }: Replacement): Promise<void> {
+  async accept({ place, tree, manifest, changes }: Replacement): Promise<void> {
     this.#inUse = tree;
     this.#accepted = manifest;
     this.#drifts.clear();
     for (const name of changes.keys()) this.#scanner.forget(name);
+    if (this.#isNew) await removeTemporaries(place, manifest.own.keys());
+    this.#isNew = false;
     if (await this.#isStored(manifest)) return;
     await this.state.write("manifest", linesOf(manifest));
     await this.#noteStored(manifest);

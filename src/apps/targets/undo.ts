@@ -10,6 +10,7 @@ import {
   type Patch,
   type StoredState,
 } from "./file-state.ts";
+import { restorable } from "./permissions.ts";
 import type { StateFolder } from "./state-folder.ts";
 
 interface Line {
@@ -18,7 +19,9 @@ interface Line {
 }
 
 export function saveUndo(folder: StateFolder, patch: Patch): Promise<void> {
-  const lines = patch.entries().map(([name, state]): Line => ({ name, state: encodeState(state) }));
+  const lines = patch
+    .entries()
+    .map(([name, state]): Line => ({ name, state: encodeState(restorable(state)) }));
   return folder.write("old", lines);
 }
 

@@ -254,8 +254,15 @@ describe("a folder", { concurrency: 4 }, () => {
     fs.mkdirSync(path("tls"));
     fs.chownSync(path("tls"), 0, 4321);
     fs.chmodSync(path("tls"), 0o750);
-    await once({ check: ["sh", "-c", 'ls -ld "$0/tls" > seen', "{folder}"] });
-    assert.match(web1.read("seen"), /^drwx------/);
+    await once({ check: ["sh", "-c", 'ls -ldn "$0/tls" > seen', "{folder}"] });
+    assert.match(web1.read("seen"), /^drwxr-x---\S* +\d+ +0 +4321 /);
+  });
+
+  test("has the real path of a neighbour in the error of its check", async (t) => {
+    const { web1, once } = await setUp(t, { a: "1" });
+    const check = ["sh", "-c", 'echo "bad $(dirname "$0")/mime.types"; false', "{folder}"];
+    const said = `bad ${join(fs.realpathSync(web1.dir), "mime.types")}`;
+    await assert.rejects(once({ check }), ({ message }: Error) => message.endsWith(said));
   });
 
   test("gives a new file the group that it would get in its own folder", asRoot, async (t) => {

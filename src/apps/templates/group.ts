@@ -4,6 +4,7 @@ import { systemErrorText } from "../../common/base/index.ts";
 import { withoutSecrets } from "../language/index.ts";
 import { runCommand } from "../shared/index.ts";
 import {
+  type Check,
   type Claim,
   DiskError,
   type Drift,
@@ -120,9 +121,9 @@ export class Group {
 
   /** Replaces the files of all changes or of none, after their checks. */
   replace(changes: readonly Change[]): Promise<void> {
-    const checkOf = (target: Target) => {
+    const checkOf = (target: Target): Check | undefined => {
       const loaded = this.#memberOf(target);
-      return loaded.options.check && ((path: string) => this.#check(loaded, path));
+      return loaded.options.check && ((path, base) => this.#check(loaded, path, base));
     };
     const needsReload = this.members[0]!.options.reload !== undefined;
     return this.#blamed(this.#disk.replace(changes, { checkOf, needsReload }));
@@ -189,14 +190,18 @@ export class Group {
   }
 
   /** Resolves with the error if the command fails, but rejects with it after an abort. */
-  async #check(loaded: LoadedTemplate, path: string): Promise<TargetError | undefined> {
+  async #check(
+    loaded: LoadedTemplate,
+    path: string,
+    base: string,
+  ): Promise<TargetError | undefined> {
     const { check, timeoutMs = CHECK_TIMEOUT_MS, cwd } = loaded.options;
     const { secrets, signal } = this.#shared;
     const command = check!.map((text) => text.split(markOf(loaded.options)).join(path));
     const { failure, output } = await runCommand(command, { timeoutMs, cwd, signal });
     if (failure === undefined) return undefined;
     // The copy is gone when a person reads this, and its random name would make each error new.
-    const named = output.split(path).join(loaded.options.target);
+    const named = output.split(path).join(loaded.options.target).replaceAll(base, "");
     const said = withoutSecrets(named, [...secrets.values()].flat());
     const reason = `check: ${failure}`;
     const error = new TargetError(loaded, `${reason}${said && `: ${said}`}`, { reason });
