@@ -15,7 +15,7 @@ const ROOT = { user: { name: "root", password: "pw" }, timeoutMs: 60_000 };
 
 /** Follows the inputs of one batch. `seen` has each different text that they have given. */
 function follow(t: TestContext, { rpc }: Fixture, ...entries: Partial<TemplateOptions>[]) {
-  const all = entries.map((entry, at) => ({ target: `/${at}`, cwd: "/", ...entry }));
+  const all = entries.map((entry, at) => Object.assign({ target: `/${at}`, cwd: "/" }, entry));
   const from = { client: rpc, machine: "web1" } as Sources;
   const shared = { signal: t.signal, logger: new Logger({ level: "info", sinks: [] }) };
   const seen: string[] = [];

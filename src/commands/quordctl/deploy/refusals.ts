@@ -62,31 +62,11 @@ export async function refusalAdvice(
         "The last transaction also deletes the stage, and one staged value for each changed file.",
       ];
     case "needsParts":
-      return [
-        "nothing was deployed: the change is too large for one transaction; add --in-parts",
-        "The keys then change in several transactions, and each agent keeps its files until the last:",
-        deployLine(ctl, { ...task, request: { ...task.request, inParts: true } }),
-        `The limit: ${oneLine(refusal.reason)}`,
-      ];
     case "tooLarge":
-      return tooLargeAdvice(refusal.key);
     case "mixedFiles":
-      return [
-        `at that point, a deployment in parts had changed only some keys of ${name}`,
-        "Choose the revision at which that deployment has ended, or the state before it:",
-        commandLine(ctl, "deploy", [key], `--to ${refusal.before ?? "REVISION"}`, "--in-parts"),
-      ];
     case "halfStored":
-      return [
-        `the stage of ${name} does not have all its files, and no machine has got any`,
-        "Unless its command still runs, run that command again with its folder, or remove the stage:",
-        abort,
-      ];
     case "halfWritten":
-      return [
-        `a deployment in parts has changed only some keys of ${name}, and must be finished first`,
-        ...halfWrittenWays(ctl, key),
-      ];
+      return partsAdvice(ctl, task, refusal);
     case "tooFew":
       return [
         `machines that take stages of ${name}: ${refusal.count}, --min: ${refusal.min}`,
@@ -121,6 +101,41 @@ export async function refusalAdvice(
       ];
     default:
       return machinesAdvice(ctl, read, task, refusal);
+  }
+}
+
+type PartsKind = "needsParts" | "tooLarge" | "mixedFiles" | "halfStored" | "halfWritten";
+
+function partsAdvice(ctl: Ctl, task: Task, refusal: Extract<Refusal, { kind: PartsKind }>): Advice {
+  const { name: key } = task;
+  const name = quoteText(key);
+  switch (refusal.kind) {
+    case "needsParts":
+      return [
+        "nothing was deployed: the change is too large for one transaction; add --in-parts",
+        "The keys then change in several transactions, and each agent keeps its files until the last:",
+        deployLine(ctl, { ...task, request: { ...task.request, inParts: true } }),
+        `The limit: ${oneLine(refusal.reason)}`,
+      ];
+    case "tooLarge":
+      return tooLargeAdvice(refusal.key);
+    case "mixedFiles":
+      return [
+        `at that point, a deployment in parts had changed only some keys of ${name}`,
+        "Choose the revision at which that deployment has ended, or the state before it:",
+        commandLine(ctl, "deploy", [key], `--to ${refusal.before ?? "REVISION"}`, "--in-parts"),
+      ];
+    case "halfStored":
+      return [
+        `the stage of ${name} does not have all its files, and no machine has got any`,
+        "Unless its command still runs, run that command again with its folder, or remove the stage:",
+        commandLine(ctl, "deploy", [key], "--abort"),
+      ];
+    case "halfWritten":
+      return [
+        `a deployment in parts has changed only some keys of ${name}, and must be finished first`,
+        ...halfWrittenWays(ctl, key),
+      ];
   }
 }
 
