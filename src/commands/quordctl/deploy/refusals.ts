@@ -36,6 +36,7 @@ export async function refusalAdvice(
   task: Task,
   refusal: Refusal,
 ): Promise<Advice> {
+  if (isAboutParts(refusal)) return partsAdvice(ctl, task, refusal);
   const { name: key } = task;
   const name = quoteText(key);
   const abort = commandLine(ctl, "deploy", [key], "--abort");
@@ -61,12 +62,6 @@ export async function refusalAdvice(
         `nothing was deployed: ${oneLine(refusal.reason)}`,
         "The last transaction also deletes the stage, and one staged value for each changed file.",
       ];
-    case "needsParts":
-    case "tooLarge":
-    case "mixedFiles":
-    case "halfStored":
-    case "halfWritten":
-      return partsAdvice(ctl, task, refusal);
     case "tooFew":
       return [
         `machines that take stages of ${name}: ${refusal.count}, --min: ${refusal.min}`,
@@ -104,9 +99,14 @@ export async function refusalAdvice(
   }
 }
 
-type PartsKind = "needsParts" | "tooLarge" | "mixedFiles" | "halfStored" | "halfWritten";
+const PARTS_KINDS = ["needsParts", "tooLarge", "mixedFiles", "halfStored", "halfWritten"] as const;
+type PartsRefusal = Extract<Refusal, { kind: (typeof PARTS_KINDS)[number] }>;
 
-function partsAdvice(ctl: Ctl, task: Task, refusal: Extract<Refusal, { kind: PartsKind }>): Advice {
+function isAboutParts(refusal: Refusal): refusal is PartsRefusal {
+  return PARTS_KINDS.some((kind) => kind === refusal.kind);
+}
+
+function partsAdvice(ctl: Ctl, task: Task, refusal: PartsRefusal): Advice {
   const { name: key } = task;
   const name = quoteText(key);
   switch (refusal.kind) {
@@ -262,6 +262,9 @@ function deployLine(ctl: Ctl, task: Task): string {
     !hasFiles(task) && "--continue",
     to !== undefined && `--to ${shellWord(to.text)}`,
     request.prunes === true && to === undefined && "--prune",
+    ...patternFlags("include", task.patterns.include),
+    ...patternFlags("exclude", task.patterns.exclude),
+    ...patternFlags("no-parse", task.patterns.noParse),
     request.inParts === true && "--in-parts",
     note !== undefined && `--note ${oneLine(shellWord(note))}`,
     min !== undefined && `--min ${min}`,
@@ -275,6 +278,10 @@ function deployLine(ctl: Ctl, task: Task): string {
   ];
   const operands = path === undefined ? [key] : [key, path === "-" ? "FILE" : path];
   return commandLine(ctl, "deploy", operands, ...flags.filter((flag) => flag !== false));
+}
+
+function patternFlags(flag: string, patterns: readonly string[]): string[] {
+  return patterns.length === 0 ? [] : [`--${flag} ${oneLine(shellWord(patterns.join()))}`];
 }
 
 /** A warning about names in `--skip` that may be mistyped. Rejects as `read` does. */
