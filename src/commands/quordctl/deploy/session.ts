@@ -182,7 +182,8 @@ class Session {
     const aborting = this.#deployment.abort(request.pace?.waitMs, stage.id, { isForced });
     const outcome = await aborting.catch((error) => {
       // The stage that was shown is gone, and another one may be open.
-      throw error instanceof Refused ? new StageEnded("stage") : error;
+      const isGone = error instanceof Refused && error.refusal.kind !== "halfWritten";
+      throw isGone ? new StageEnded("stage") : error;
     });
     this.#end(outcome);
   }
