@@ -180,19 +180,31 @@ tests:
     input_series:
       - { series: 'etcd_server_quota_backend_bytes{job="quord", instance="busy"}', values: 100x9 }
       - { series: 'etcd_mvcc_db_total_size_in_bytes{job="quord", instance="busy"}', values: 98x9 }
-      - { series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="quord", instance="busy"}', values: 95x9 }
+      - {
+          series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="quord", instance="busy"}',
+          values: 95x9,
+        }
       - { series: 'quord_db_history_bytes{job="quord", instance="busy"}', values: 60x9 }
       - { series: 'quord_low_space_compaction_enabled{job="quord", instance="busy"}', values: 1x9 }
       - { series: 'etcd_server_quota_backend_bytes{job="quord", instance="full"}', values: 100x9 }
       - { series: 'etcd_mvcc_db_total_size_in_bytes{job="quord", instance="full"}', values: 98x9 }
-      - { series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="quord", instance="full"}', values: 95x9 }
+      - {
+          series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="quord", instance="full"}',
+          values: 95x9,
+        }
       - { series: 'quord_db_history_bytes{job="quord", instance="full"}', values: 10x9 }
       - { series: 'quord_low_space_compaction_enabled{job="quord", instance="full"}', values: 1x9 }
       - { series: 'etcd_server_quota_backend_bytes{job="quord", instance="strict"}', values: 100x9 }
       - { series: 'etcd_mvcc_db_total_size_in_bytes{job="quord", instance="strict"}', values: 98x9 }
-      - { series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="quord", instance="strict"}', values: 95x9 }
+      - {
+          series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="quord", instance="strict"}',
+          values: 95x9,
+        }
       - { series: 'quord_db_history_bytes{job="quord", instance="strict"}', values: 60x9 }
-      - { series: 'quord_low_space_compaction_enabled{job="quord", instance="strict"}', values: 0x9 }
+      - {
+          series: 'quord_low_space_compaction_enabled{job="quord", instance="strict"}',
+          values: 0x9,
+        }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="QuordIsNearItsQuota", alertstate="firing"})
         eval_time: 6m
