@@ -9,13 +9,12 @@ import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "no
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type BuildOptions, type Metafile, type Plugin } from "esbuild";
-import { BUILT_FROM_COMMIT, BUNDLE } from "./bundle-options.ts";
+import { BUILT_FROM_COMMIT, BUNDLE, lazyIgnore } from "./bundle-options.ts";
 import { BUNDLED_FILE, bundledPackages } from "./bundled.ts";
 import { callers } from "./callers.ts";
 import { buildConsolePage } from "./console/build.ts";
 import { digestOfSources, giveBuildToOwner, recordBuild } from "./last-build.ts";
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
-import { lazyIgnore } from "./lazy-ignore.ts";
 import { buildLibraries } from "./library/build.ts";
 import { serverLoader, toolLoader } from "./loaders.ts";
 import { TARGET } from "./node-version.ts";

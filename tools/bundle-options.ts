@@ -1,6 +1,6 @@
 /** The options of esbuild that all bundles of the programs share. */
 import { fileURLToPath } from "node:url";
-import type { BuildOptions } from "esbuild";
+import type { BuildOptions, Plugin } from "esbuild";
 import { commitOf } from "./commit.ts";
 import { TARGET } from "./node-version.ts";
 
@@ -29,4 +29,19 @@ export const BUNDLE: BuildOptions = {
   minifySyntax: true,
   legalComments: "linked",
   logLevel: "warning",
+};
+
+/**
+ * The library `ignore` is CommonJS, so each bundle that imports anything of `common/files` would
+ * contain it, and run it at the start. Behind this function, it is only in the bundles that match
+ * patterns, and runs at the first pattern.
+ */
+export const lazyIgnore: Plugin = {
+  name: "lazy-ignore",
+  setup({ onLoad, onResolve }) {
+    const filter = /^ignore$/;
+    const contents = 'export default (options) => require("ignore")(options);';
+    onResolve({ filter, namespace: "file" }, ({ path }) => ({ path, namespace: "lazy" }));
+    onLoad({ filter, namespace: "lazy" }, () => ({ contents, resolveDir: import.meta.dirname }));
+  },
 };

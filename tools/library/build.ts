@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { createRequire, isBuiltin } from "node:module";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
-import { lazyIgnore } from "../lazy-ignore.ts";
+import { lazyIgnore } from "../bundle-options.ts";
 import { IS_TOO_OLD, TARGET, tooOldText } from "../node-version.ts";
 import { LIBRARIES, ROOT, writeTypes } from "./types.ts";
 
