@@ -58,7 +58,7 @@ test("watchConfig sees neither a record nor the end of one line", async (t) => {
   assert.deepEqual(config.value, { start: "a\nb\n", stage: "prod" });
 });
 
-test("a schema takes a record and a line end, but no value in a record's key", async (t) => {
+test("a schema takes a record, but no value in a record's key", async (t) => {
   const { fixture, client, ctl } = await withShop(t);
   const properties = { start: { type: "string" }, stage: { enum: ["prod"] } };
   const policy = {
@@ -71,8 +71,6 @@ test("a schema takes a record and a line end, but no value in a record's key", a
   await ctl(`put ${RECORD}`, "");
   await client.put("shop//.quord-progress-1/", "17");
   await assert.rejects(client.put("shop//.quord-progress-1/", "smuggled"), /is unknown/);
-  await client.put("shop/stage", "prod\n");
-  await assert.rejects(client.put("shop/stage", "prod\n\n"), /enum/);
   await assert.rejects(client.put(RECORD, "smuggled"), /must be a value/);
   await assert.rejects(client.put(ORPHAN, "smuggled"), /"bin" is unknown/);
 });

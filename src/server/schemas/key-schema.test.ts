@@ -99,6 +99,13 @@ test("a value counts as text only where the schema asks for a string", () => {
   assert.match(compiled({}).problemOf(textToBytes("a"), Uint8Array.of(0xff))!, /UTF-8/);
 });
 
+test("a line ending belongs to the value, since a client that gets the key has it", () => {
+  const stage = compiled({ enum: ["prod"] });
+  assert.match(problemOf(stage, "", "prod\n"), /\(enum\); remove the line ending after the value$/);
+  assert.match(problemOf(stage, "", "test\n"), /\(enum\)$/);
+  assert.equal(problemOf(compiled({ type: "string", pattern: "\n$" }), "", "entry\n"), "");
+});
+
 test("a problem repeats no part of the value, and is safe for a terminal", () => {
   const inner = {
     properties: { "a\x1b[2J": { pattern: "^\u202e$" } },

@@ -8,6 +8,7 @@ import { isUtf8 } from "node:buffer";
 import {
   bytesToText,
   isJsonNumber,
+  textToBytes,
   trailingCommaProblem,
   withoutLineEnd,
 } from "../../common/base/index.ts";
@@ -160,7 +161,7 @@ export class KeySchema {
       return follow((part) => (Object.keys(part).length > 0 ? TOO_LARGE : undefined));
     if (!isUtf8(bytes)) return "must be text in UTF-8";
     let first: string | undefined;
-    const text = withoutLineEnd(bytesToText(bytes));
+    const text = bytesToText(bytes);
     for (const { value, isFallback } of readingsOf(text)) {
       if (!isShallow(value, DEPTH_MAX - segments.length)) return TOO_DEEP;
       let counts = !isFallback;
@@ -173,6 +174,9 @@ export class KeySchema {
       // For a number where text is wanted, "too short" says more than "must be string".
       if (first === undefined || first === broken("type", "must be string")) first = problem;
     }
+    const line = withoutLineEnd(text);
+    if (first && line !== text && this.#problemOf(segments, textToBytes(line)) === undefined)
+      return `${first}; remove the line ending after the value`;
     const comma = first?.includes("(type)") && trailingCommaProblem(text);
     return comma ? `${first}; ${comma}` : first;
   }
