@@ -8,6 +8,7 @@ import { main } from "../main.ts";
 import { runCtl } from "../testkit.ts";
 import { runUtl } from "../../quordutl/testkit.ts";
 import { type Kind, peer, serverProgram } from "../../../../test/lib/binaries.ts";
+import { freshFile } from "../../../../test/lib/daemon.ts";
 import { freshDir, type Member, run, startMember } from "../../../../test/lib/processes.ts";
 import { until } from "../../../../test/lib/until.ts";
 
@@ -168,6 +169,23 @@ async function checkLeased(): Promise<void> {
   assert.equal(out, "ended: old\nlive: old\nrenewed: old\n");
 }
 
+async function checkExecutable(): Promise<void> {
+  const script = ["run.sh=serve", "run.sh/.quord-executable-1/="];
+  await client.put("bin/run.sh", "serve");
+  await client.put("bin/run.sh/.quord-executable-1/", "");
+  const to = await backUp();
+  const { out } = await runUtl(["backup", "get", folder, "bin/", "--prefix", `--at=${to}`]);
+  for (const line of [
+    `${back("bin/", to)} --yes`,
+    `rollback bin/run.sh --to=${to} --from-backup=${folder} --yes`,
+    `import ${freshFile("bin.yaml", out)} --prefix=bin/`,
+  ]) {
+    await client.delete({ prefix: "bin/" });
+    assert.match(await said(line), /^0 /);
+    assert.deepEqual(await contents("bin/"), script, line);
+  }
+}
+
 /** The server refuses the last value, so the first run ends as if it were killed there. */
 async function checkResumption(): Promise<void> {
   await fill("wide/", 30, "x".repeat(5000));
@@ -227,6 +245,7 @@ for (const kind of ["quord", "etcd"] as const) {
       "returns keys that had a lease only if told so, as does one from the history",
       checkLeased,
     );
+    test("brings back the executable bit, as does a file of backup get", checkExecutable);
     test("goes on where it has stopped", checkResumption);
     test("writes nothing unless the caller may write every key", checkRights);
   });
