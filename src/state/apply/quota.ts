@@ -35,8 +35,8 @@ export class Quota {
   /** The largest quota of the other voters: `member/space/cluster-quota.ts`. */
   peerBytes = 0;
   /**
-   * Whether the leader tells no quota, as etcd does. Such a leader keeps the store within its own
-   * quota, which may be larger, so all requests fit here.
+   * Whether the leader runs etcd. Such a leader tells no quota, but keeps the store within its own,
+   * which may be larger, so all requests fit here.
    */
   isLeftToLeader = false;
 

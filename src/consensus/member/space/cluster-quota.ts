@@ -1,5 +1,5 @@
 import { ROOMY_SHARE, type State, untoldQuota } from "../../../state/apply/index.ts";
-import type { BasicLogger, NetworkPort, TimePort } from "../ports.ts";
+import type { BasicLogger, NetworkPort, PeerVersion, TimePort } from "../ports.ts";
 import type { SpaceGauge } from "./space-gauge.ts";
 
 /** The other voters are first asked when the file takes this share of the configured quota. */
@@ -23,8 +23,8 @@ export interface ClusterQuotaOptions {
  */
 export class ClusterQuota {
   readonly #options: ClusterQuotaOptions;
-  /** The last answer of each voter, which is 0 if it runs etcd. */
-  readonly #told = new Map<bigint, number>();
+  /** The last answer of each voter. */
+  readonly #told = new Map<bigint, PeerVersion>();
   /** The first request to each voter, which may have failed. */
   readonly #firstAsked = new Map<bigint, Promise<void>>();
   #askedAt = -Infinity;
@@ -49,25 +49,30 @@ export class ClusterQuota {
       else if (isDue) spawn(this.#ask(id));
     }
     await Promise.all(connected.map(({ id }) => this.#firstAsked.get(id)!));
-    quota.peerBytes = Math.max(0, ...voters.map(({ id }) => this.#told.get(id) ?? 0));
+    quota.peerBytes = Math.max(0, ...voters.map(({ id }) => this.#told.get(id)?.quotaBytes ?? 0));
     this.#followLeader();
     this.#warnOfSmallQuota();
   }
 
-  /** After a leader that tells no quota, the store is judged as it is at a start on etcd's file. */
+  /**
+   * etcd checks its quota for each entry that it applies. quord 2.0.0 tells no quota either, but
+   * checks only the writes of its own clients, so nothing can be left to it. After a leader that
+   * runs etcd, the store is judged as it is at a start on etcd's file.
+   */
   #followLeader(): void {
     const { state, leadership } = this.#options;
     const { quota } = state;
     if (leadership.leader === 0n) return;
-    const isUntold = this.#told.get(leadership.leader) === 0;
-    if (quota.isLeftToLeader && !isUntold)
+    const told = this.#told.get(leadership.leader);
+    const isEtcd = told !== undefined && !told.raisesLearnersMax;
+    if (quota.isLeftToLeader && !isEtcd)
       quota.earlierBytes = Math.max(quota.earlierBytes, untoldQuota(state));
-    quota.isLeftToLeader = isUntold;
+    quota.isLeftToLeader = isEtcd;
   }
 
   async #ask(id: bigint): Promise<void> {
     const reply = await this.#options.network.version(id);
-    if (reply.kind === "value") this.#told.set(id, reply.value.quotaBytes ?? 0);
+    if (reply.kind === "value") this.#told.set(id, reply.value);
   }
 
   #warnOfSmallQuota(): void {

@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
-import { type Cluster, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import {
+  type Cluster,
+  OWNER,
+  ROOT,
+  testWith,
+} from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
-import { RPC } from "../../../wire/proto/index.ts";
+import { textToBytes } from "../../../common/base/index.ts";
+import { api, RPC } from "../../../wire/proto/index.ts";
 import { put, QUOTA_BYTES, QUOTA_FLAG, restart, write } from "./testkit.ts";
 
 const TOO_SMALL = "--quota-backend-bytes is too small for the store; using a larger quota";
@@ -65,6 +71,40 @@ testWith({ size: 3, flags: [QUOTA_FLAG] })(
       assert.deepEqual(server.logged(TOO_SMALL), []);
     }
     assert.ok((await write(cluster, 10, (i) => `more ${i}`)) < 10, "the quota holds");
+  },
+);
+
+testWith({ size: 3, flags: [QUOTA_FLAG] })(
+  "a follower enforces its quota under a leader of 2.0.0, which checks only its own clients",
+  async ({ leader, follower, sleep }) => {
+    const { quotaBytes: _, ...version } = leader.inbox.version();
+    leader.inbox.version = () => version;
+    let stored = 0;
+    while (stored < 150 && (await put(follower, `key ${stored}`)) === "ok") {
+      stored++;
+      await sleep(200);
+    }
+    assert.ok(stored < 110, `the store has taken ${stored} % of its quota`);
+  },
+);
+
+testWith({ size: 3, flags: [SMALL_FLAG, "--fair-shares"] })(
+  "a follower of etcd takes no fair share of its own quota",
+  async ({ leader, follower, enableAuth, sleep }) => {
+    // Like etcd with a larger quota, the leader does not compact.
+    Object.defineProperty(leader.member.state.quota, "ownBytes", { value: QUOTA_BYTES });
+    hideQuota(leader);
+    await enableAuth();
+    // Shares apply only if several users may write.
+    const perm = { permType: api.PERMISSION_TYPE.WRITE, key: textToBytes("guest") };
+    await leader.call(RPC.Auth.RoleGrantPermission, { name: "guest", perm }, ROOT);
+    await sleep(200);
+    const request = { key: textToBytes("own/updated"), value: new Uint8Array(40_000) };
+    for (let i = 0; i < 60; i++) {
+      assert.equal(await follower.outcome(RPC.KV.Put, request, OWNER), "ok");
+      await sleep(200);
+    }
+    assert.equal(follower.member.state.store.compactedRevision, -1);
   },
 );
 

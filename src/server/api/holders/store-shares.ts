@@ -103,9 +103,10 @@ export class StoreShares {
 
   #use(resource: StoreResource, aheadShare = 0): { used: number; limit: number } {
     const { state, memory } = this.#context;
+    const quotaBytes = state.quota.isLeftToLeader ? Infinity : state.quota.bytesMax;
     const { used, limit } =
       resource === "space"
-        ? { used: state.holdings.committedBytes, limit: state.quota.bytesMax }
+        ? { used: state.holdings.committedBytes, limit: quotaBytes }
         : { used: state.holdings.memoryBytes, limit: memory.budget.storeBytes };
     return { used: Number.isFinite(limit) ? used + aheadShare * limit : used, limit };
   }
