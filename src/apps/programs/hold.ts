@@ -7,8 +7,6 @@ import type { Unhealthy } from "./health.ts";
 const PAUSE_MS = 250;
 /** The pause once the hold has passed, since a trial can last for days. */
 const HELD_PAUSE_MS = 1_000;
-/** A pause that lasts this long means that the agent or its machine stood still, and saw nothing. */
-const SILENCE_MS = 5_000;
 
 export interface HoldOptions {
   /** Resolves with whether the files have the bytes that the agent has written. Never rejects. */
@@ -72,18 +70,23 @@ export class Hold {
    */
   beginRun(): (cause: Unhealthy | undefined) => void {
     const followed = this.#followed;
-    if (performance.now() - this.#lastRunEndedAt > SILENCE_MS) this.#interrupt();
     return (cause) => {
       this.#lastRunEndedAt = performance.now();
       if (followed !== undefined) followed.hasRun = true;
       if (cause !== undefined) {
         if (this.#since !== undefined) this.#options.onBreak(cause);
-        this.#interrupt();
+        this.interrupt();
       } else if (followed !== undefined && followed === this.#followed) {
         // The check does not wait for the disk, which may hang.
         void this.#prove(followed.demand);
       }
     };
+  }
+
+  /** Begins the hold again. */
+  interrupt(): void {
+    this.#since = undefined;
+    this.#show(undefined);
   }
 
   #hasStageOf(demand: Demand | undefined): boolean {
@@ -101,12 +104,7 @@ export class Hold {
     this.#isReading = false;
     if (this.#since !== since) return;
     if (isIntact) this.#show(evidence);
-    else this.#interrupt();
-  }
-
-  #interrupt(): void {
-    this.#since = undefined;
-    this.#show(undefined);
+    else this.interrupt();
   }
 
   #show(evidence: Evidence | undefined): void {

@@ -6,10 +6,15 @@
  * Each reload gives the file a new `Seen`, and a run tells its result only to those that existed at
  * its beginning. So one run serves all files, and the old process cannot vouch for a new file.
  */
-import { after, type Timer } from "../../common/timers/index.ts";
+import { after, every, type Timer } from "../../common/timers/index.ts";
 import { CheckLoop, NO_RUNS, streakAfter } from "./check-loop.ts";
 import type { ProgramFile } from "./file.ts";
 import { type HealthCheck, type Seen, verdictOf } from "./health.ts";
+
+/** How often the monitor reads the clock during a run. A hold needs its runs at least as often. */
+const TICK_MS = 1_000;
+/** So long between two readings means that the agent or its machine stood still, and saw nothing. */
+const SILENCE_MS = 5_000;
 
 /** Runs one check for all files that it judges, and for their holds. */
 export class Monitor {
@@ -21,6 +26,7 @@ export class Monitor {
   /** Aborting it ends the run in progress, whose result is then ignored. */
   #running = new AbortController();
   #deadline: Timer | undefined;
+  #tickedAt = -Infinity;
 
   /**
    * Without a check, it only paces the holds. `onVerdicts` gets the files whose verdict a run or
@@ -91,7 +97,12 @@ export class Monitor {
     const { signal } = this.#running;
     const served = this.#allSeen();
     const holds = this.files.map(({ hold }) => hold.beginRun());
+    this.#tick();
+    const ticks = every(TICK_MS, () => this.#tick());
     const cause = await this.#check?.run(signal);
+    ticks.stop();
+    // After a standstill, an answer that has waited can arrive before the run's timeout fires.
+    this.#tick();
     if (signal.aborted || this.#signal.aborted) return;
     for (const seen of served) {
       seen.cause = cause ?? seen.cause;
@@ -100,6 +111,13 @@ export class Monitor {
     }
     for (const endRun of holds) endRun(cause);
     this.#judge();
+  }
+
+  /** Begins the holds again after a standstill. */
+  #tick(): void {
+    const now = performance.now();
+    if (now - this.#tickedAt > SILENCE_MS) for (const { hold } of this.files) hold.interrupt();
+    this.#tickedAt = now;
   }
 
   #judge(): void {

@@ -85,6 +85,38 @@ test("a run that began before a question does not answer it", async (t) => {
   assert.deepEqual(hold.evidenceFor(STAGED), { heldMs: 2_000, answer: "a" });
 });
 
+for (const when of ["between two runs", "during a run"]) {
+  test(`a machine that stands still ${when} begins its hold again`, async (t) => {
+    let onRun = () => {};
+    const { files, change } = programOf(t, 1, async () => void onRun());
+    const { hold } = files[0]!;
+    const demand = { ...STAGED, holdMs: 10_000 };
+    const standStill = () => {
+      const { now } = performance;
+      performance.now = () => now() + 60_000;
+      onRun = () => {};
+    };
+    await change();
+    hold.follow(demand);
+    await sleep(1_100);
+    if (when === "during a run") onRun = standStill;
+    else standStill();
+    await sleep(2_000);
+    assert.equal(hold.evidenceFor(demand), undefined);
+    await sleep(10_000);
+    assert.deepEqual(hold.evidenceFor(demand), { heldMs: 10_000 });
+  });
+}
+
+test("a slow run does not count as a standstill", async (t) => {
+  const { files, change } = programOf(t, 1, () => sleep(6_000).then(() => undefined));
+  const { hold } = files[0]!;
+  hold.follow(STAGED);
+  await change([]);
+  await sleep(13_000);
+  assert.deepEqual(hold.evidenceFor(STAGED), { heldMs: 2_000 });
+});
+
 test("steady reloads for one file do not hide from another that the program is dead", async (t) => {
   let isUp = true;
   const { files, change, states } = programOf(t, 2, async () => (isUp ? undefined : DOWN));
