@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
-import { type Client, kv, rangesOf, StatusError } from "../../client/core/index.ts";
+import { metric } from "../../../test/lib/cluster/metrics.ts";
+import { type Client, kv, StatusError } from "../../client/core/index.ts";
 import { fakeClient } from "../../client/core/testkit.ts";
 import { type Health, keyOf, Registrar, RELOADING } from "../../client/directory/index.ts";
 import { Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
-import { type api, CODE } from "../../wire/proto/index.ts";
+import { CODE } from "../../wire/proto/index.ts";
 import { Drains } from "./drains.ts";
 
 const LIMIT_MS = 2_000;
@@ -109,17 +110,22 @@ for (const isPaced of [true, false]) {
 }
 
 test("a machine that waits does not read its whole service at each try", async (t) => {
-  const { rpc } = (await startFixture(t, {}, { timeoutMs: 60_000 })).fixture;
-  const all = Array.from({ length: 10 }, (_, at) => machineOf(t, rpc, `127.0.0.1:${80 + at}`));
+  const { server, fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
+  const { rpc } = fixture;
+  const all = Array.from({ length: 30 }, (_, at) => machineOf(t, rpc, `127.0.0.1:${100 + at}`));
   await Promise.all(all.map(({ pass }) => pass()));
   const [first, second] = [all[0]!, all[1]!];
-  assert.deepEqual([await first.begin(), await second.begin()], [true, false]);
-  const { mock } = t.mock.method(rpc, "call");
-  for (let tries = 0; tries < 10; tries++) assert.equal(await second.begin(), false);
-  const txns = mock.calls.filter((call) => call.arguments[0] === kv.txn);
-  const answers = (await Promise.all(txns.map(({ result }) => result))) as api.TxnResponse[];
-  const pairs = answers.flatMap(({ responses }) => rangesOf(responses)).flatMap(({ kvs }) => kvs);
-  assert.ok(pairs.length < 50, `${pairs.length} records were read`);
+  assert.equal(await first.begin(), true);
+  const { host } = new URL(server.endpoints[0]!);
+  const sentBytes = () => metric(host, "etcd_network_client_grpc_sent_bytes_total");
+  const bytesSentFor = async (tries: number) => {
+    const before = await sentBytes();
+    for (let done = 0; done < tries; done++) assert.equal(await second.begin(), false);
+    return (await sentBytes()) - before;
+  };
+  const ofFirst = await bytesSentFor(1);
+  const ofNextTen = await bytesSentFor(10);
+  assert.ok(ofNextTen < ofFirst, `the member sent ${ofFirst} bytes, and then ${ofNextTen}`);
   await first.pass();
   assert.equal(await second.begin(), true);
 });
