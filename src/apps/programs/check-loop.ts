@@ -11,20 +11,19 @@ export interface Pace {
 }
 
 /** The result of the last run, and how many runs in a row have had that result. */
-export interface Streak {
-  readonly hasPassed: boolean;
-  readonly length: number;
-}
+export class Streak {
+  hasPassed = false;
+  #length = 0;
 
-export const NO_RUNS: Streak = { hasPassed: false, length: 0 };
+  count({ hasPassed }: { readonly hasPassed: boolean }): void {
+    this.#length = hasPassed === this.hasPassed ? this.#length + 1 : 1;
+    this.hasPassed = hasPassed;
+  }
 
-export function streakAfter(before: Streak, { hasPassed }: Pick<Streak, "hasPassed">): Streak {
-  return { hasPassed, length: hasPassed === before.hasPassed ? before.length + 1 : 1 };
-}
-
-/** Whether enough runs agree. */
-export function isDecisive({ hasPassed, length }: Streak, { passes, failures }: Pace): boolean {
-  return length >= (hasPassed ? passes : failures);
+  /** Whether enough runs agree. */
+  isDecisive({ passes, failures }: Pace): boolean {
+    return this.#length >= (this.hasPassed ? passes : failures);
+  }
 }
 
 /** Starts the runs of one check, one at a time. All times are by `performance.now()`. */

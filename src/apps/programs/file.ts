@@ -14,6 +14,8 @@ export interface FileSettings extends ReloadSettings {
   readonly drainDelayMs?: number | undefined;
   /** Resolves with whether the file has the bytes that the agent has written. Never rejects. */
   isIntact(): Promise<boolean>;
+  /** Records that the program has got the file. */
+  onReloaded(): Promise<void>;
 }
 
 /** All that a program keeps about one of its files. Only this module changes it. */

@@ -1,6 +1,6 @@
 /** The verdict on a program with one of its files. It is pure: `monitor.ts` runs the check. */
 import { formatDuration } from "../../common/base/index.ts";
-import { isDecisive, type Pace, type Streak } from "./check-loop.ts";
+import type { Pace, Streak } from "./check-loop.ts";
 
 /** Why a check fails. */
 export interface Unhealthy {
@@ -29,7 +29,7 @@ export type Verdict =
 /** What is known of a program since its reload for one file. Times are by `performance.now()`. */
 export interface Seen {
   /** Of the regular runs. */
-  streak: Streak;
+  readonly streak: Streak;
   /** The cause of the last failed run, if there was one. A check that flaps has no other cause. */
   cause: Unhealthy | undefined;
   /** Until then a reload for another file may take the program down. Infinity while one runs. */
@@ -41,7 +41,7 @@ export interface Seen {
 /** The next verdict. It has the kind of the last one, unless a run or the time has decided. */
 export function verdictOf(seen: Readonly<Seen>, check: HealthCheck, now: number): Verdict {
   const { streak, cause, mayRestartUntil, verdict } = seen;
-  const isDecided = isDecisive(streak, check);
+  const isDecided = streak.isDecisive(check);
   const isReloading = mayRestartUntil === Infinity;
   if (isDecided && streak.hasPassed) return { kind: "passing" };
   switch (verdict.kind) {

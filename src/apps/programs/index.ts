@@ -6,14 +6,7 @@
  * Read `program.ts` first, which names the states. `turns.ts` drains. `monitor.ts` runs each check
  * in one loop for all files, `health.ts` makes a verdict of the runs, and `hold.ts` the evidence.
  */
-export {
-  CheckLoop,
-  isDecisive,
-  NO_RUNS,
-  type Pace,
-  type Streak,
-  streakAfter,
-} from "./check-loop.ts";
+export { CheckLoop, type Pace, Streak } from "./check-loop.ts";
 export type { Drain, Drainer, DrainOptions, Reload } from "./drainer.ts";
 export type { ProgramFile } from "./file.ts";
 export type { HealthCheck, Unhealthy } from "./health.ts";

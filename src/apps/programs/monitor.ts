@@ -7,7 +7,7 @@
  * its beginning. So one run serves all files, and the old process cannot vouch for a new file.
  */
 import { after, every, type Timer } from "../../common/timers/index.ts";
-import { CheckLoop, NO_RUNS, streakAfter } from "./check-loop.ts";
+import { CheckLoop, Streak } from "./check-loop.ts";
 import type { ProgramFile } from "./file.ts";
 import { type HealthCheck, type Seen, verdictOf } from "./health.ts";
 
@@ -19,9 +19,11 @@ const SILENCE_MS = 5_000;
 /** Runs one check for all files that it judges, and for their holds. */
 export class Monitor {
   readonly files: ProgramFile[] = [];
+  readonly loop: CheckLoop;
+  /** Resolves when the signal has aborted, and the last run has ended. */
+  readonly ended: Promise<void>;
   readonly #check: HealthCheck | undefined;
   readonly #onVerdicts: (files: readonly ProgramFile[]) => void;
-  readonly #loop: CheckLoop;
   readonly #signal: AbortSignal;
   /** Aborting it ends the run in progress, whose result is then ignored. */
   #running = new AbortController();
@@ -41,18 +43,9 @@ export class Monitor {
     this.#signal = signal;
     this.#onVerdicts = onVerdicts;
     const holdsDueAt = (): number => Math.min(...this.files.map(({ hold }) => hold.runDueAt));
-    this.#loop = new CheckLoop(check ?? { intervalMs: Infinity }, holdsDueAt);
-  }
-
-  /** Resolves when the signal has aborted, and the last run has ended. */
-  run(): Promise<void> {
-    this.#signal.addEventListener("abort", () => this.stop(this.files));
-    return this.#loop.run((run) => this.#runOnce(run), this.#signal);
-  }
-
-  /** Call this when a hold needs an earlier run. */
-  wake(): void {
-    this.#loop.wake();
+    this.loop = new CheckLoop(check ?? { intervalMs: Infinity }, holdsDueAt);
+    this.ended = this.loop.run((run) => this.#runOnce(run), signal);
+    signal.addEventListener("abort", () => this.stop(this.files));
   }
 
   /** Gives each file that is stopped its time to pass. The other files keep their verdicts. */
@@ -61,21 +54,20 @@ export class Monitor {
     if (this.#check === undefined || stopped.length === 0 || this.#signal.aborted) return;
     const verdict = { kind: "starting", dueAt: performance.now() + this.#check.withinMs } as const;
     for (const file of stopped)
-      file.seen = { streak: NO_RUNS, cause: undefined, mayRestartUntil: -Infinity, verdict };
-    this.#loop.start();
+      file.seen = { streak: new Streak(), cause: undefined, mayRestartUntil: -Infinity, verdict };
+    this.loop.start();
     this.#planDeadline();
   }
 
   /** Forgets what the check has shown about these files. Files of other monitors are ignored. */
   stop(files: readonly ProgramFile[]): void {
-    if (this.#check === undefined) return;
     for (const file of files) if (file.check === this.#check) file.seen = undefined;
     this.#planDeadline();
     if (this.#allSeen().length > 0) return;
     // A run that waits for the old process would use up the time of the new one.
     this.#running.abort();
     this.#running = new AbortController();
-    this.#loop.stop();
+    this.loop.stop();
   }
 
   /**
@@ -103,11 +95,11 @@ export class Monitor {
     ticks.stop();
     // After a standstill, an answer that has waited can arrive before the run's timeout fires.
     this.#tick();
-    if (signal.aborted || this.#signal.aborted) return;
+    if (signal.aborted) return;
     for (const seen of served) {
       seen.cause = cause ?? seen.cause;
       // The runs for a hold are so frequent that they would make a short outage a failure.
-      if (isRegular) seen.streak = streakAfter(seen.streak, { hasPassed: cause === undefined });
+      if (isRegular) seen.streak.count({ hasPassed: cause === undefined });
     }
     for (const endRun of holds) endRun(cause);
     this.#judge();

@@ -19,6 +19,7 @@ function programOf(t: TestContext, count: number, run: HealthCheck["run"]) {
     report: true,
     healthy: at === 0 ? healthy : undefined,
     isIntact: async () => true,
+    onReloaded: async () => {},
   }));
   const program = new Program(settings, {
     drainer: undefined,
@@ -31,7 +32,7 @@ function programOf(t: TestContext, count: number, run: HealthCheck["run"]) {
   const { files } = program;
   const change = async (changed = files) => {
     program.takeWrites(changed.map((file) => ({ file, isPaced: false })));
-    await program.reload(changed, async () => {});
+    await program.reload(changed);
   };
   const states = () => files.map((file) => program.stateOf(file)!.kind);
   return { program, files, change, states };

@@ -31,8 +31,6 @@ export type Attempt = "done" | "awaitingTurn" | "failed";
 
 export interface ProgramOptions extends TurnOptions, Pick<ReloadOptions, "masked"> {
   readonly logger: Logger;
-  /** Called when a verdict, the evidence of a hold, or the refusal of a drain has changed. */
-  onChange(): void;
   /** Called when a `reload` that has timed out needs another call of `reload`. */
   onReloadDue(): void;
 }
@@ -48,8 +46,6 @@ export class Program {
   reloads = 0;
   /** Why the last attempt to reload has failed. It stays during the retries. */
   failure: Failure | undefined;
-  /** Resolves when the signal has aborted, and the last run of each check has ended. */
-  readonly ended: Promise<unknown>;
   #state: ProgramState = { kind: "idle" };
   readonly #options: ProgramOptions;
   readonly #monitors = new Map<HealthCheck | undefined, Monitor>();
@@ -62,7 +58,11 @@ export class Program {
       this.#addFile(one, one.healthy ?? (one.report ? first : undefined)),
     );
     this.#turns = new Turns(this.files, options);
-    this.ended = Promise.all(this.#monitors.values().map((monitor) => monitor.run()));
+  }
+
+  /** Resolves when the signal has aborted, and the last run of each check has ended. */
+  async ended(): Promise<void> {
+    for (const monitor of this.#monitors.values()) await monitor.ended;
   }
 
   /** Undefined for a file without a check. */
@@ -94,12 +94,12 @@ export class Program {
   }
 
   /**
-   * Drains and reloads the program for the files that await a reload, if there are any. It calls
-   * `onReloaded` once the program has those files, and rejects only if `onReloaded` does.
+   * Drains and reloads the program for the files that await a reload, if there are any. Rejects
+   * only if a file's `onReloaded` does.
    */
-  async reload(files: readonly ProgramFile[], onReloaded: () => Promise<void>): Promise<Attempt> {
+  async reload(files: readonly ProgramFile[]): Promise<Attempt> {
     try {
-      return await this.#attempt(files, onReloaded);
+      return await this.#attempt(files);
     } finally {
       // The checks run between any two attempts. So a program that stays healthy gets its traffic
       // back, and one that breaks or recovers while it waits is known to have done so.
@@ -118,16 +118,13 @@ export class Program {
     return "failed";
   }
 
-  async #attempt(files: readonly ProgramFile[], onReloaded: () => Promise<void>): Promise<Attempt> {
+  async #attempt(files: readonly ProgramFile[]): Promise<Attempt> {
     if (files.length === 0) {
       this.#enter({ kind: "idle" });
       this.failure = undefined;
       return "done";
     }
-    if (this.#state.kind === "timedOut") {
-      if (this.#hasRestarted) await this.#succeed(onReloaded);
-      return "done";
-    }
+    if (this.#state.kind === "timedOut") return this.#hasRestarted ? this.#succeed(files) : "done";
     const turn = await this.#turns.take(files);
     if (turn === "wait") return this.#awaitTurn(files);
     if (turn !== "taken") {
@@ -138,7 +135,7 @@ export class Program {
     // A check that passes would end the drain. Stopped before the turn, it would get no verdict.
     this.#stopChecks(files);
     await this.#turns.drain(files);
-    return this.#runCommand(files, onReloaded);
+    return this.#runCommand(files);
   }
 
   #awaitTurn(files: readonly ProgramFile[]): Attempt {
@@ -150,10 +147,7 @@ export class Program {
     return "awaitingTurn";
   }
 
-  async #runCommand(
-    files: readonly ProgramFile[],
-    onReloaded: () => Promise<void>,
-  ): Promise<Attempt> {
+  async #runCommand(files: readonly ProgramFile[]): Promise<Attempt> {
     using restart = new DisposableStack();
     for (const monitor of this.#monitors.values()) restart.use(monitor.allowRestart());
     this.#enter({ kind: "reloading", files });
@@ -162,8 +156,7 @@ export class Program {
     if (failure?.isTimeout && this.#judged.length > 0) return this.#awaitStart(failure);
     this.#enter({ kind: "idle" });
     if (failure !== undefined) return this.fail(failure);
-    await this.#succeed(onReloaded);
-    return "done";
+    return await this.#succeed(files);
   }
 
   #awaitStart(timeout: Failure): Attempt {
@@ -175,14 +168,15 @@ export class Program {
     return "done";
   }
 
-  async #succeed(onReloaded: () => Promise<void>): Promise<void> {
-    await onReloaded();
+  async #succeed(files: readonly ProgramFile[]): Promise<Attempt> {
+    for (const { settings } of files) await settings.onReloaded();
     this.#enter({ kind: "idle" });
     this.failure = undefined;
     this.#turns.renewWait();
     this.reloads++;
     for (const { settings } of this.files)
       this.#options.logger.info("reloaded", { target: settings.target });
+    return "done";
   }
 
   #enter(state: ProgramState): void {
@@ -241,7 +235,7 @@ export class Program {
     const hold = new Hold({
       isIntact: settings.isIntact,
       onChange,
-      onRunDue: () => monitor.wake(),
+      onRunDue: () => monitor.loop.wake(),
       onBreak: ({ details }) => {
         const fields = { target: settings.target, error: masked(details) };
         logger.warn("a run of the check has failed, so the hold begins again", fields);

@@ -11,7 +11,7 @@ export interface TurnOptions {
   /** Without it, nothing is drained. */
   readonly drainer: Drainer | undefined;
   readonly signal: AbortSignal;
-  /** Called when the `refusal` of a file's drain has changed. */
+  /** Called when a verdict, the evidence of a hold, or the refusal of a drain has changed. */
   onChange(): void;
 }
 

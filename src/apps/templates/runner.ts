@@ -116,6 +116,7 @@ class Runner {
       ...loaded.options,
       healthy: loaded.healthy,
       isIntact: () => batch.groupOf(loaded).isIntact(loaded),
+      onReloaded: () => batch.noteReloaded([{ loaded }]),
     }));
     const program = new Program(settings, {
       drainer: from.drains,
@@ -148,7 +149,7 @@ class Runner {
   async close(): Promise<void> {
     this.#closing.abort();
     this.#timer?.stop();
-    await this.program.ended;
+    await this.program.ended();
     while (this.#work !== undefined && !this.isHung)
       await Promise.race([this.#work, sleep(CLOSING_MS)]);
     for (const { loaded, parts } of this.entries) parts.reporter?.delete(loaded.options.target);
@@ -250,7 +251,7 @@ class Runner {
     });
     const files = pending.map(({ loaded }) => this.#entryOf(loaded).parts.file);
     const begunAt = performance.now();
-    const attempt = await this.program.reload(files, () => this.#batch.noteReloaded(pending));
+    const attempt = await this.program.reload(files);
     const now = performance.now();
     if (attempt === "awaitingTurn") {
       // Writes go on meanwhile, so a machine that waits skips a file that is rolled back.

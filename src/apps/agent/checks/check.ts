@@ -1,14 +1,7 @@
 import { formatDuration } from "../../../common/base/index.ts";
 import { after } from "../../../common/timers/index.ts";
 import { StoredReason } from "../../../client/directory/index.ts";
-import {
-  CheckLoop,
-  isDecisive,
-  NO_RUNS,
-  type Pace,
-  type Streak,
-  streakAfter,
-} from "../../programs/index.ts";
+import { CheckLoop, type Pace, Streak } from "../../programs/index.ts";
 
 /**
  * Tries a service once. Rejects with the reason of a failure, which is stored and logged. Ends
@@ -36,8 +29,8 @@ export class Check {
   readonly runs = { passing: 0, failing: 0 };
   readonly #schedule: Schedule;
   readonly #onVerdict: (verdict: Verdict) => void;
+  readonly #streak = new Streak();
   #lastResult: Verdict | undefined;
-  #streak: Streak = NO_RUNS;
   #isNew = false;
   /** Defined while the verdict is "failing". */
   #reason: StoredReason | undefined;
@@ -77,14 +70,14 @@ export class Check {
   record(result: Verdict, nowMs: number = performance.now()): void {
     const { health } = result;
     this.#lastResult = result;
-    this.#streak = streakAfter(this.#streak, { hasPassed: health === "passing" });
+    this.#streak.count({ hasPassed: health === "passing" });
     this.runs[health]++;
     if (health === this.verdict?.health) {
       const reason = this.#reason?.update(result.reason, nowMs) ?? "";
       if (reason !== this.verdict.reason) this.#report({ health, reason });
       return;
     }
-    if (isDecisive(this.#streak, this.#schedule) || (this.#isNew && this.verdict === undefined))
+    if (this.#streak.isDecisive(this.#schedule) || (this.#isNew && this.verdict === undefined))
       this.#decide(result, nowMs);
   }
 
