@@ -76,7 +76,9 @@ export function guardFiles(): void {
     const call = fs[name as keyof typeof FILE_STEPS] as (...args: unknown[]) => Promise<unknown>;
     const guarded = async (path: unknown, ...more: unknown[]): Promise<unknown> => {
       const gate = [...gatesOfFolders].find(([dir]) => String(path).startsWith(`${dir}/`))?.[1];
-      await gate?.pass(String(path).includes(part) ? step : undefined);
+      // The copy for a check has hundreds of links, whose removals would crowd out all other steps.
+      const isCleanup = name === "unlink" && String(path).includes("/check-");
+      await gate?.pass(String(path).includes(part) && !isCleanup ? step : undefined);
       const result = await call(path, ...more);
       if (name === "rename") await gate?.pass("agent: after the rename");
       return result;
