@@ -10,76 +10,64 @@ export interface Pace {
   readonly passes: number;
 }
 
-/** The result of the last run, and how many runs in a row have had that result. */
+/** The regular runs for one verdict: when the next one is due, and how many in a row agree. */
 export class Streak {
+  /** By `performance.now()`. The first run is due at once. */
+  dueAt = -Infinity;
+  /** The result of the last run. */
   hasPassed = false;
+  readonly #pace: Pace;
   #length = 0;
+  #beganAt = -Infinity;
+
+  constructor(pace: Pace) {
+    this.#pace = pace;
+  }
+
+  /** Whether enough runs agree. */
+  get isDecisive(): boolean {
+    return this.#length >= (this.hasPassed ? this.#pace.passes : this.#pace.failures);
+  }
+
+  /**
+   * Call this when a run begins that is due for any streak of the check. Returns whether the run
+   * counts for this one. It does after half an interval, so the streaks of a check fall into step.
+   */
+  beginRun(now: number): boolean {
+    const { intervalMs } = this.#pace;
+    if (now < this.#beganAt + intervalMs / 2) return false;
+    // The first pause is shortened at random, so that an agent's checks do not all run at once.
+    const share = this.#beganAt === -Infinity ? 1 - Math.random() / 2 : 1;
+    this.#beganAt = now;
+    this.dueAt = now + share * intervalMs;
+    return true;
+  }
 
   count({ hasPassed }: { readonly hasPassed: boolean }): void {
     this.#length = hasPassed === this.hasPassed ? this.#length + 1 : 1;
     this.hasPassed = hasPassed;
   }
-
-  /** Whether enough runs agree. */
-  isDecisive({ passes, failures }: Pace): boolean {
-    return this.#length >= (this.hasPassed ? passes : failures);
-  }
 }
 
-/** Starts the runs of one check, one at a time. All times are by `performance.now()`. */
+/** Starts the runs of one check, one at a time. */
 export class CheckLoop {
-  readonly #pace: Pick<Pace, "intervalMs">;
-  readonly #extraRunAt: () => number;
-  #regularRunAt = Infinity;
-  /** The part of the interval that follows the next regular run. */
-  #share = 1;
   #pause = new AbortController();
 
-  /** `extraRunAt` tells when a run is needed between the regular ones. */
-  constructor(pace: Pick<Pace, "intervalMs">, extraRunAt = (): number => Infinity) {
-    this.#pace = pace;
-    this.#extraRunAt = extraRunAt;
-  }
-
-  /** Begins the regular runs anew, with one that is due at once. */
-  start(): void {
-    this.#regularRunAt = performance.now();
-    // The first pause is shortened at random, so that an agent's checks do not all run at once.
-    this.#share = 1 - Math.random() / 2;
-    this.wake();
-  }
-
-  /** Ends the regular runs until the next `start`. */
-  stop(): void {
-    this.#regularRunAt = Infinity;
-  }
-
-  /** Call this when `extraRunAt` has become earlier. */
+  /** Call this when `dueAt` has become earlier. */
   wake(): void {
     this.#pause.abort();
   }
 
-  /** Resolves when the signal has aborted, and the last run has ended. */
-  async run(
-    runOnce: (run: { readonly isRegular: boolean }) => Promise<void>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const wake = (): void => this.wake();
-    signal.addEventListener("abort", wake, { once: true });
+  /**
+   * `dueAt` tells the time of the next run, by `performance.now()`. Resolves when the signal has
+   * aborted, and the last run has ended.
+   */
+  async run(dueAt: () => number, runOnce: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    signal.addEventListener("abort", () => this.wake(), { once: true });
     while (!signal.aborted) {
-      const now = performance.now();
-      const dueAt = Math.min(this.#regularRunAt, this.#extraRunAt());
-      if (now < dueAt) {
-        this.#pause = new AbortController();
-        await sleep(dueAt - now, this.#pause.signal);
-        continue;
-      }
-      const isRegular = now >= this.#regularRunAt;
-      if (isRegular) {
-        this.#regularRunAt = now + this.#share * this.#pace.intervalMs;
-        this.#share = 1;
-      }
-      await runOnce({ isRegular });
+      const leftMs = dueAt() - performance.now();
+      this.#pause = new AbortController();
+      await (leftMs > 0 ? sleep(leftMs, this.#pause.signal) : runOnce());
     }
   }
 }

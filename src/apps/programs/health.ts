@@ -31,7 +31,7 @@ export interface Seen {
   /** Of the regular runs. */
   readonly streak: Streak;
   /** The cause of the last failed run, if there was one. A check that flaps has no other cause. */
-  cause: Unhealthy | undefined;
+  cause?: Unhealthy | undefined;
   /** Until then a reload for another file may take the program down. Infinity while one runs. */
   mayRestartUntil: number;
   /** The last verdict. */
@@ -41,9 +41,8 @@ export interface Seen {
 /** The next verdict. It has the kind of the last one, unless a run or the time has decided. */
 export function verdictOf(seen: Readonly<Seen>, check: HealthCheck, now: number): Verdict {
   const { streak, cause, mayRestartUntil, verdict } = seen;
-  const isDecided = streak.isDecisive(check);
   const isReloading = mayRestartUntil === Infinity;
-  if (isDecided && streak.hasPassed) return { kind: "passing" };
+  if (streak.isDecisive && streak.hasPassed) return { kind: "passing" };
   switch (verdict.kind) {
     case "starting": {
       // A limit that is set stays, so that steady reloads cannot hide a dead program.
@@ -52,7 +51,7 @@ export function verdictOf(seen: Readonly<Seen>, check: HealthCheck, now: number)
       return failed(`has not passed within ${formatDuration(check.withinMs)}`, cause);
     }
     case "passing":
-      if (!isDecided) return verdict;
+      if (!streak.isDecisive) return verdict;
       if (now > mayRestartUntil) return failed("no longer passes", cause);
       return { kind: "starting", dueAt: isReloading ? undefined : now + check.withinMs };
     case "failed":

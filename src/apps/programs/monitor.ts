@@ -19,7 +19,7 @@ const SILENCE_MS = 5_000;
 /** Runs one check for all files that it judges, and for their holds. */
 export class Monitor {
   readonly files: ProgramFile[] = [];
-  readonly loop: CheckLoop;
+  readonly loop = new CheckLoop();
   /** Resolves when the signal has aborted, and the last run has ended. */
   readonly ended: Promise<void>;
   readonly #check: HealthCheck | undefined;
@@ -42,20 +42,18 @@ export class Monitor {
     this.#check = check;
     this.#signal = signal;
     this.#onVerdicts = onVerdicts;
-    const holdsDueAt = (): number => Math.min(...this.files.map(({ hold }) => hold.runDueAt));
-    this.loop = new CheckLoop(check ?? { intervalMs: Infinity }, holdsDueAt);
-    this.ended = this.loop.run((run) => this.#runOnce(run), signal);
+    const dueAt = (): number => Math.min(...this.files.map(runDueAt));
+    this.ended = this.loop.run(dueAt, () => this.#runOnce(), signal);
     signal.addEventListener("abort", () => this.stop(this.files));
   }
 
   /** Gives each file that is stopped its time to pass. The other files keep their verdicts. */
   start(): void {
-    const stopped = this.files.filter(({ seen }) => seen === undefined);
-    if (this.#check === undefined || stopped.length === 0 || this.#signal.aborted) return;
+    if (this.#check === undefined || this.#signal.aborted) return;
     const verdict = { kind: "starting", dueAt: performance.now() + this.#check.withinMs } as const;
-    for (const file of stopped)
-      file.seen = { streak: new Streak(), cause: undefined, mayRestartUntil: -Infinity, verdict };
-    this.loop.start();
+    for (const file of this.files)
+      file.seen ??= { streak: new Streak(this.#check), mayRestartUntil: -Infinity, verdict };
+    this.loop.wake();
     this.#planDeadline();
   }
 
@@ -67,7 +65,6 @@ export class Monitor {
     // A run that waits for the old process would use up the time of the new one.
     this.#running.abort();
     this.#running = new AbortController();
-    this.loop.stop();
   }
 
   /**
@@ -85,9 +82,13 @@ export class Monitor {
     };
   }
 
-  async #runOnce({ isRegular }: { readonly isRegular: boolean }): Promise<void> {
+  async #runOnce(): Promise<void> {
     const { signal } = this.#running;
+    const now = performance.now();
     const served = this.#allSeen();
+    // The runs for a hold are so frequent that they would make a short outage a failure.
+    const isRegular = served.some(({ streak }) => streak.dueAt <= now);
+    const counted = served.filter(({ streak }) => isRegular && streak.beginRun(now));
     const holds = this.files.map(({ hold }) => hold.beginRun());
     this.#tick();
     const ticks = every(TICK_MS, () => this.#tick());
@@ -96,11 +97,8 @@ export class Monitor {
     // After a standstill, an answer that has waited can arrive before the run's timeout fires.
     this.#tick();
     if (signal.aborted) return;
-    for (const seen of served) {
-      seen.cause = cause ?? seen.cause;
-      // The runs for a hold are so frequent that they would make a short outage a failure.
-      if (isRegular) seen.streak.count({ hasPassed: cause === undefined });
-    }
+    for (const seen of served) seen.cause = cause ?? seen.cause;
+    for (const { streak } of counted) streak.count({ hasPassed: cause === undefined });
     for (const endRun of holds) endRun(cause);
     this.#judge();
   }
@@ -138,3 +136,6 @@ export class Monitor {
     return this.files.flatMap(({ seen }) => seen ?? []);
   }
 }
+
+const runDueAt = ({ seen, hold }: ProgramFile): number =>
+  Math.min(seen?.streak.dueAt ?? Infinity, hold.runDueAt);

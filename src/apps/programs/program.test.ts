@@ -131,6 +131,17 @@ test("steady reloads for one file do not hide from another that the program is d
   assert.deepEqual(states(), ["failed", "starting"]);
 });
 
+test("the reloads for one file do not hasten the verdict on another", async (t) => {
+  const { files, change, states } = programOf(t, 2, async () => undefined);
+  await change();
+  await sleep(100);
+  await change(files.slice(1));
+  await sleep(100);
+  assert.deepEqual(states(), ["starting", "starting"]);
+  await sleep(1_000);
+  assert.equal(states()[0], "passing");
+});
+
 test("a check whose runs never agree fails with the cause of its last failed run", async (t) => {
   let isUp = true;
   const { program, files, change } = programOf(t, 1, async () => {

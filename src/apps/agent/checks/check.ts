@@ -29,7 +29,7 @@ export class Check {
   readonly runs = { passing: 0, failing: 0 };
   readonly #schedule: Schedule;
   readonly #onVerdict: (verdict: Verdict) => void;
-  readonly #streak = new Streak();
+  readonly #streak: Streak;
   #lastResult: Verdict | undefined;
   #isNew = false;
   /** Defined while the verdict is "failing". */
@@ -38,6 +38,7 @@ export class Check {
   /** `onVerdict` is called when the health changes, and when `StoredReason` takes a new reason. */
   constructor(schedule: Schedule, onVerdict: (verdict: Verdict) => void) {
     this.#schedule = schedule;
+    this.#streak = new Streak(schedule);
     this.#onVerdict = onVerdict;
   }
 
@@ -55,12 +56,12 @@ export class Check {
 
   /** Resolves when the signal has aborted, and the last run has ended. */
   run(probe: Probe, signal: AbortSignal): Promise<void> {
-    const loop = new CheckLoop(this.#schedule);
-    loop.start();
-    return loop.run(async () => {
+    const runOnce = async (): Promise<void> => {
+      this.#streak.beginRun(performance.now());
       const result = await attempt(probe, this.#schedule.timeoutMs, signal);
       if (!signal.aborted) this.record(result);
-    }, signal);
+    };
+    return new CheckLoop().run(() => this.#streak.dueAt, runOnce, signal);
   }
 
   /**
@@ -77,7 +78,7 @@ export class Check {
       if (reason !== this.verdict.reason) this.#report({ health, reason });
       return;
     }
-    if (this.#streak.isDecisive(this.#schedule) || (this.#isNew && this.verdict === undefined))
+    if (this.#streak.isDecisive || (this.#isNew && this.verdict === undefined))
       this.#decide(result, nowMs);
   }
 
