@@ -1,7 +1,7 @@
 /** The parts of a refusal of some files: a line for each, and a flag whose patterns name all. */
 import { posix } from "node:path";
+import { counted } from "../../../common/base/index.ts";
 import { type Advice, shellWord } from "../../../common/command-line/index.ts";
-import { counted } from "./messages.ts";
 
 /** A message has a line for at most this many files. */
 const SHOWN_MAX = 10;

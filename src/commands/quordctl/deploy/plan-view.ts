@@ -1,6 +1,7 @@
 /** What `deploy` shows before it asks. */
 import {
   anyTextToBytes,
+  counted,
   formatDuration,
   quoteText,
   readableKey,
@@ -12,7 +13,7 @@ import type { StagedFile } from "../../../client/rollouts/index.ts";
 import { changeView, valueDiff } from "../../changes/index.ts";
 import type { AnswerView } from "../printers/view.ts";
 import { type FileChange, fileChangesOf, fileKeysOf, modeLines } from "./file-changes.ts";
-import { counted, namesOf, problemLines } from "./messages.ts";
+import { namesOf, problemLines } from "./messages.ts";
 import { changeOf } from "./stage-view.ts";
 import type { Task } from "./task.ts";
 
@@ -125,9 +126,9 @@ export function failedTrialAdvice({ stagedFailures }: Plan): Advice | undefined 
 
 export function questionOf(plan: Plan): string {
   const { batches, isTrial, named } = plan;
-  const count = named.length + batches.flat().length;
+  const machines = counted(named.length + batches.flat().length, "machine");
   if (plan.stagedFailures.length > 0) return "Take the machines back to the keys?";
-  if (isTrial) return `Stage the change on ${counted(count)}?`;
+  if (isTrial) return `Stage the change on ${machines}?`;
   if (batches.length === 0) return `Change ${counted(fileChangesOf(plan.files).length, "key")}?`;
-  return `Deploy to ${counted(count)}, in ${counted(batches.length, "batch", "batches")}?`;
+  return `Deploy to ${machines}, in ${counted(batches.length, "batch", "batches")}?`;
 }

@@ -13,7 +13,7 @@ import { useVirtualTime } from "../../../common/timers/testkit.ts";
 import type { TestOptions } from "../../../server/embedded/index.ts";
 import { Machine, type MachineOptions } from "../../../client/deploys/machine.testkit.ts";
 import { main } from "../main.ts";
-import { repositoryOf, writeTree } from "./folder/testkit.ts";
+import { git, repositoryOf, writeTree } from "./folder/testkit.ts";
 
 const KEY = "shop/app.yaml";
 const [OLD, NEW, BAD] = ["workers: 1\n", "workers: 2\n", "workers: bad\n"];
@@ -536,7 +536,10 @@ test("a new empty file passes, as do templates and JSON that is known to have co
 test("the plan counts ignored files, and their keys are named and not pruned", async (t) => {
   const { deploy, client, dir } = await startFolder(t);
   const ignored = { "gone.conf": "secret", "certs/job.key": "secret" };
-  repositoryOf({ ".gitignore": "gone.conf\ncerts/" }, ignored, dir);
+  repositoryOf({ ".gitignore": "gone.conf\ncerts/", "certs/deleted": "" }, {}, dir);
+  git(dir, "rm", "certs/deleted");
+  git(dir, "commit", "-m", "Delete");
+  writeTree(dir, ignored);
   for (const name of ["certs/job.key", "certs/deleted", "a.md"])
     await client.put(`shop/${name}`, "x");
   const kept = ["shop/a.md", "shop/certs/job.key", "shop/gone.conf"];
@@ -547,6 +550,34 @@ test("the plan counts ignored files, and their keys are named and not pruned", a
   for (const key of kept) assert.equal((await client.get(key))?.text, "x");
   assert.equal(await client.get("shop/certs/deleted"), undefined);
   assertHas(await deploy("--include=*.conf --dry-run"), "0 ", "changed shop/gone.conf");
+});
+
+test("the key of an ignored file stays although this checkout lacks the file", async (t) => {
+  const { deploy, client, dir } = await startFolder(t);
+  repositoryOf({ ".gitignore": "gone.conf" }, {}, dir);
+  assertHas(await deploy("--hold=1s --yes"), "0 Warning: these keys stay", ": shop/gone.conf");
+  assert.equal((await client.get("shop/gone.conf"))?.text, "x");
+});
+
+test("a build that has left only the file that keeps its folder prunes nothing", async (t) => {
+  const { said } = await startFolder(t);
+  for (const name of [".gitignore", ".gitkeep"]) {
+    const dir = repositoryOf({ [`out/${name}`]: "*" });
+    const shown = await said(`deploy shop/ ${dir}/out --include=* --prune --dry-run`);
+    assertHas(shown, "3 Error:", "has no file");
+  }
+});
+
+test("the first refusal of a folder names all flags that the folder needs", async (t) => {
+  const { deploy, dir } = await startFolder(t);
+  const large = "x".repeat(900_000);
+  writeTree(dir, { broken: "-> nowhere", "a.json": "{", b: large, c: large });
+  const flags = ["--exclude=/broken", "--no-parse=/a.json", "--in-parts"];
+  for (const count of [0, 1]) {
+    const shown = await deploy(["--dry-run", ...flags.slice(0, count)].join(" "));
+    assert.deepEqual(shown.match(/--\S+/g), flags.slice(count));
+  }
+  assert.match(await deploy(`--dry-run ${flags.join(" ")}`), /^0 /);
 });
 
 test("a build's output in a folder that Git only keeps is not taken for an empty folder", async (t) => {

@@ -6,7 +6,7 @@
  * `rollout-view.ts` and `stage-view.ts` also serve `quordctl rollout`, and `stage-notes.ts` serves
  * `history` and `rollback`.
  */
-import { anyTextToBytes } from "../../../common/base/index.ts";
+import { anyTextToBytes, counted } from "../../../common/base/index.ts";
 import { type Advice, EXIT, Exit } from "../../../common/command-line/index.ts";
 import {
   type Client,
@@ -43,7 +43,8 @@ import {
 } from "./endings.ts";
 import { earlierFiles, readFiles, type Wanted } from "./files.ts";
 import { keptAdvice, keptKeys, leftOutLines } from "./folder/notes.ts";
-import { counted, fail, oneLine, say } from "./messages.ts";
+import { fail, oneLine, say } from "./messages.ts";
+import { partsHint } from "./parts-hint.ts";
 import { NEEDS_USER, permissionAdvice } from "./permissions.ts";
 import {
   failedTrialAdvice,
@@ -113,7 +114,8 @@ class Session {
   #checkSyntax(changes: readonly StagedFile[]): void {
     const { path } = this.#task;
     const advice = path === undefined ? undefined : syntaxAdvice(this.#task, path, changes);
-    if (advice !== undefined) fail(this.#ctl, advice, EXIT.invalidInput);
+    if (advice === undefined) return;
+    fail(this.#ctl, [...advice, ...partsHint(this.#task, changes)], EXIT.invalidInput);
   }
 
   /** Says which files are left out, and returns that as fields of a JSON event. */
@@ -176,7 +178,9 @@ class Session {
     this.#display.json("plan", { abort: true, ...stageJson({ stage }) });
     for (const line of stageLines({ stage })) this.#display.line(line);
     if (isDryRun) return this.#endDryRun();
-    await this.#confirm(`Take ${counted(stage.batches.flat().length)} back to the keys?`);
+    await this.#confirm(
+      `Take ${counted(stage.batches.flat().length, "machine")} back to the keys?`,
+    );
     this.#phase = { kind: "undoing" };
     this.#display.begin("Going back");
     const aborting = this.#deployment.abort(request.pace?.waitMs, stage.id, { isForced });

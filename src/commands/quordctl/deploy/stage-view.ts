@@ -1,5 +1,5 @@
 /** An open stage, as `rollout` and `deploy --abort` show it. */
-import { anyTextToBytes, quoteText } from "../../../common/base/index.ts";
+import { anyTextToBytes, counted, quoteText } from "../../../common/base/index.ts";
 import type { Table } from "../../../common/command-line/index.ts";
 import { api, decodeMessage } from "../../../wire/proto/index.ts";
 import type { Problem } from "../../../client/deploys/index.ts";
@@ -14,7 +14,7 @@ import {
 import type { Ctl } from "../ctl.ts";
 import { readableTime } from "../printers/age.ts";
 import { fileChangesOf, fileKeysOf, modeLines } from "./file-changes.ts";
-import { counted, halfWrittenWays, namesOf, oneLine, problemLines, stageWays } from "./messages.ts";
+import { halfWrittenWays, namesOf, oneLine, problemLines, stageWays } from "./messages.ts";
 
 /** The list of machines should not scroll away. `deploy --continue --dry-run` shows all lines. */
 const DIFF_LINES_MAX = 40;

@@ -1,6 +1,6 @@
 /** Parses the files that `deploy` would change, so that a slip reaches no machine. */
 import { basename, join } from "node:path";
-import { bytesToAnyText, encodingOf, quoteText } from "../../../common/base/index.ts";
+import { bytesToAnyText, quoteText, utf16Problem } from "../../../common/base/index.ts";
 import type { Advice } from "../../../common/command-line/index.ts";
 import { matcherOf } from "../../../common/files/index.ts";
 import { KeyFileError } from "../../../wire/key-files/index.ts";
@@ -35,31 +35,58 @@ interface Source {
   readonly names: readonly string[];
 }
 
+type Change = Pick<StagedFile, "key" | "present" | "staged">;
+type Refusal = Source & { readonly problem: string };
+
 /** Why the changes are refused; undefined if they may go. `path` is the task's file or folder. */
 export function syntaxAdvice(
   task: Pick<Task, "name" | "patterns">,
   path: string,
-  changes: readonly StagedFile[],
+  changes: readonly Change[],
 ): Advice | undefined {
+  const refusals = refusalsOf(task, path, changes);
+  if (refusals.length === 0) return undefined;
+  const file = refusals.length === 1 ? "the file" : "the files";
+  return [
+    ...linesOf(refusals),
+    `Nothing was deployed. Correct ${file}, and run the command again.`,
+    `If your program can read ${file}, add ${flagOf(refusals)}`,
+  ];
+}
+
+/** Further lines for a refusal of a folder, at which nobody knows yet which files have changed. */
+export function syntaxHint(task: Task, folder: string, files: readonly Change[]): string[] {
+  const refusals = refusalsOf(task, folder, files);
+  if (refusals.length === 0) return [];
+  const way = `If such a file is new or changed, correct it, or also add ${flagOf(refusals)}`;
+  return [...linesOf(refusals), way];
+}
+
+function refusalsOf(
+  task: Pick<Task, "name" | "patterns">,
+  path: string,
+  changes: readonly Change[],
+): Refusal[] {
   const isUnparsed = matcherOf(task.patterns.noParse);
-  const problems = changes.flatMap(({ key, present, staged }) => {
+  return changes.flatMap(({ key, present, staged }) => {
     // File records and the markers of folders end in a slash.
     if (staged === undefined || key.endsWith("/")) return [];
     const source = sourceOf(task.name, path, key);
+    if (isUnparsed(source.path)) return [];
     // A new file may be empty. If a file has become empty, the command that writes it has failed.
     if (isBlank(staged) && isBlank(present)) return [];
     const problem = key === task.name && isBlank(staged) ? "is empty" : problemOf(source, staged);
-    if (problem === undefined) return [];
-    return isUnparsed(source.path) ? [] : [{ ...source, problem }];
+    return problem === undefined ? [] : [{ ...source, problem }];
   });
-  if (problems.length === 0) return undefined;
-  const paths = problems.map((it) => it.path);
-  const file = problems.length === 1 ? "the file" : "the files";
-  return [
-    ...linesFor(problems.map(({ shown, problem }) => `${shown} ${problem}`)),
-    `Nothing was deployed. Correct ${file}, and run the command again.`,
-    `If your program can read ${file}, add ${flagFor("no-parse", paths, { mayWiden: true })}`,
-  ];
+}
+
+function linesOf(refusals: readonly Refusal[]): Advice {
+  return linesFor(refusals.map(({ shown, problem }) => `${shown} ${problem}`));
+}
+
+function flagOf(refusals: readonly Refusal[]): string {
+  const paths = refusals.map(({ path }) => path);
+  return flagFor("no-parse", paths, { mayWiden: true });
 }
 
 function sourceOf(name: string, path: string, key: string): Source {
@@ -84,9 +111,8 @@ function problemOf({ path, names }: Source, file: Uint8Array): string | undefine
     const problem = isLenientJson(path) ? undefined : parseProblem(file, format);
     if (problem !== undefined) return problem;
   }
-  // Windows PowerShell writes UTF-16 for `>`. YAML allows it, and most endings promise nothing.
-  if (encodingOf(file) === "utf-8" || names.some((it) => MAY_BE_UTF_16.test(it))) return undefined;
-  return "is in UTF-16, which many programs cannot read: save the file as UTF-8";
+  // YAML allows UTF-16, and most endings promise nothing, but many programs cannot read it.
+  return names.some((it) => MAY_BE_UTF_16.test(it)) ? undefined : utf16Problem(file);
 }
 
 function parseProblem(file: Uint8Array, format: FileFormat): string | undefined {

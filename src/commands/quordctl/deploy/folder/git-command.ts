@@ -53,6 +53,14 @@ export function askGit(
   };
 }
 
+/** The paths in `folder` that any known commit has deleted. None if Git gives no answer. */
+export function askDeleted(location: Location, folder: string, env: NodeJS.ProcessEnv): string[] {
+  const git = gitIn(location, { ...env, GIT_NO_LAZY_FETCH: "1" });
+  const names = ["-z", "--format=", "--name-only", "--no-show-signature"];
+  const deletes = ["--diff-filter=D", "--no-renames", "--no-follow"];
+  return linesOf(git("log", ...names, ...deletes, "--", `:(literal)./${folder}`) ?? "");
+}
+
 function gitIn({ top, gitPath }: Location, env: NodeJS.ProcessEnv): Git {
   const kept = Object.entries(env).filter(([name]) => !OF_ONE_REPOSITORY.test(name));
   // Git checks the owner only of a repository that it finds by itself.

@@ -11,25 +11,63 @@ import type { GitFacts, Location } from "./repository.ts";
 
 const SHA1_BYTES = 20;
 const SHA256_BYTES = 32;
+const OF_MISSING_FILE = ["EACCES", "ENOENT", "ENOTDIR", "EISDIR", "ENAMETOOLONG", "ELOOP"];
+/** A value of Git's settings may have quotes, and a comment after it. */
+const EXCLUDES_FILE =
+  /^[ \t]*(?:\[core\][ \t]*)?excludesfile[ \t]*=[ \t]*(?:"(.*?)"|([^#;\r\n]*))/gim;
 
 /** `folder` is a path in the working tree. Throws the system's error if a file is unreadable. */
 export function readGitFiles(location: Location, folder: string, env: NodeJS.ProcessEnv): GitFacts {
-  const gitDir = gitDirOf(location);
-  // A worktree has its own index, and shares the rest.
-  const shared = resolve(gitDir, textOf(join(gitDir, "commondir")).trim());
-  const config = textOf(join(shared, "config"));
+  const config = textOf(join(sharedDirOf(location), "config"));
   const hashBytes = /^[ \t]*objectformat *= *sha256/im.test(config) ? SHA256_BYTES : SHA1_BYTES;
-  const home = env["XDG_CONFIG_HOME"] || (env["HOME"] && join(env["HOME"], ".config"));
-  const general = [...(home ? [join(home, "git/ignore")] : []), join(shared, "info/exclude")];
-  const isCaseBlind = /^[ \t]*ignorecase *= *true/im.test(config);
-  const ignores = ignoreRules(location.top, general, { isCaseBlind });
+  const ignores = readIgnoreRules(location, env);
   return {
-    index: indexOf(gitDir, hashBytes),
+    index: indexOf(gitDirOf(location), hashBytes),
     hasModes: !/^[ \t]*filemode *= *false/im.test(config),
     hasLinks: !/^[ \t]*symlinks *= *false/im.test(config),
     ignores,
     ignoresFolder: folder !== "" && ignores(folder, "folder"),
   };
+}
+
+/** The rules also judge a path that has no file. They throw as `readGitFiles` does. */
+export function readIgnoreRules(location: Location, env: NodeJS.ProcessEnv): GitFacts["ignores"] {
+  const shared = sharedDirOf(location);
+  const config = textOf(join(shared, "config"));
+  const general = [...excludesFileOf(location.top, config, env), join(shared, "info/exclude")];
+  const isCaseBlind = /^[ \t]*ignorecase *= *true/im.test(config);
+  return ignoreRules(location.top, general, { isCaseBlind });
+}
+
+/** Whether this user may not look into a folder, as with the `/etc/.git` of etckeeper. */
+export function isClosed(folder: string): boolean {
+  try {
+    statSync(`${folder}/.`, { throwIfNoEntry: false });
+    return false;
+  } catch (error) {
+    return (error as SystemError).code === "EACCES";
+  }
+}
+
+/** `core.excludesFile` or its default, if there is one. `config` has the repository's settings. */
+function excludesFileOf(top: string, config: string, env: NodeJS.ProcessEnv): string[] {
+  const { HOME: home = env["USERPROFILE"], GIT_CONFIG_GLOBAL: global } = env;
+  const xdg = env["XDG_CONFIG_HOME"] || (home && join(home, ".config"));
+  const paths = [
+    !env["GIT_CONFIG_NOSYSTEM"] && (env["GIT_CONFIG_SYSTEM"] ?? "/etc/gitconfig"),
+    ...(global ? [global] : [xdg && join(xdg, "git/config"), home && join(home, ".gitconfig")]),
+  ];
+  const texts = [...paths.map((path) => (path ? textOf(path) : "")), config];
+  const last = [...texts.join("\n").matchAll(EXCLUDES_FILE)].at(-1);
+  if (last === undefined) return xdg ? [join(xdg, "git/ignore")] : [];
+  const path = last[1] ?? last[2]!.trim();
+  return [home && path.startsWith("~/") ? join(home, path.slice(1)) : resolve(top, path)];
+}
+
+/** A worktree has its own index, and shares the rest. */
+function sharedDirOf(location: Location): string {
+  const gitDir = gitDirOf(location);
+  return resolve(gitDir, textOf(join(gitDir, "commondir")).trim());
 }
 
 function gitDirOf({ top, gitPath }: Location): string {
@@ -39,6 +77,7 @@ function gitDirOf({ top, gitPath }: Location): string {
 
 function indexOf(gitDir: string, hashBytes: number): GitFacts["index"] {
   const path = join(gitDir, "index");
+  if (isClosed(gitDir)) return undefined;
   if (existsSync(path)) return decodeIndex(readFileSync(path), hashBytes);
   // A new repository has no index. A container may have a worktree, but not its repository.
   return existsSync(join(gitDir, "HEAD")) ? new Map() : undefined;
@@ -83,12 +122,12 @@ function ignoreRules(
   return ignores;
 }
 
-/** A missing file is empty. */
+/** As for Git, a file is empty if it is missing or closed to this user. */
 function textOf(path: string): string {
   try {
     return new TextDecoder().decode(readFileSync(path));
   } catch (error) {
-    if (["ENOENT", "ENOTDIR", "EISDIR"].includes((error as SystemError).code ?? "")) return "";
+    if (OF_MISSING_FILE.includes((error as SystemError).code ?? "")) return "";
     throw error;
   }
 }

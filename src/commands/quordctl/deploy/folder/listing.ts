@@ -13,6 +13,8 @@ export interface Listing {
   readonly leftOut: LeftOut[];
   /** With any of these, the folder cannot be deployed. */
   readonly problems: Problem[];
+  /** For a path that has no file: whether a file there is, or would be, left out as ignored. */
+  readonly wouldIgnore: (path: string) => boolean;
 }
 
 export interface ListedFile {

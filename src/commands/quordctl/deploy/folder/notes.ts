@@ -1,11 +1,11 @@
 /** What the plan says about the files that are left out. */
-import { bytesToAnyText, isFileRecord } from "../../../../common/base/index.ts";
+import { bytesToAnyText, counted, isFileRecord } from "../../../../common/base/index.ts";
 import type { Advice } from "../../../../common/command-line/index.ts";
 import type { Read } from "../../../../client/core/index.ts";
 import { rangeOfSelection } from "../../../../client/recipes/index.ts";
 import { selectionOf } from "../../../../client/rollouts/index.ts";
 import { list } from "../../../../client/transfer/index.ts";
-import { counted, namesOf } from "../messages.ts";
+import { namesOf } from "../messages.ts";
 import type { Task } from "../task.ts";
 import type { LeftOut } from "./listing.ts";
 import type { Folder } from "./read.ts";
@@ -33,7 +33,8 @@ export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
 
 /** The keys whose files are left out. Rejects as `read` does. */
 export async function keptKeys(read: Read, task: Task, folder: Folder): Promise<string[]> {
-  if (folder.leftOut.length === 0 && task.patterns.exclude.length === 0) return [];
+  const mayKeep = task.request.prunes || folder.leftOut.length + task.patterns.exclude.length > 0;
+  if (!mayKeep || task.path === undefined) return [];
   const readKeys: Read = (request) => read({ ...request, keysOnly: true });
   const { pairs } = await list(readKeys, rangeOfSelection(selectionOf(task.name)));
   const keys = pairs.map(({ key }) => bytesToAnyText(key));
@@ -44,6 +45,7 @@ export function keptAdvice(keys: readonly string[]): Advice | undefined {
   if (keys.length === 0) return undefined;
   return [
     `these keys stay as they are, because their files are ignored or left out: ${namesOf(keys)}`,
-    "If the machines need an ignored file, name it in --include. Otherwise delete its key.",
+    "To deploy an ignored file of this folder, name it in --include. Delete a key that no " +
+      "machine needs.",
   ];
 }

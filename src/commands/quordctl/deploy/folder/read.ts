@@ -13,6 +13,8 @@ import type { Ctl } from "../../ctl.ts";
 import { RAISE_LIMIT } from "../../input.ts";
 import { placeholderOf } from "../file.ts";
 import { fail } from "../messages.ts";
+import { partsHint } from "../parts-hint.ts";
+import { syntaxHint } from "../syntax.ts";
 import type { Task } from "../task.ts";
 import { type Credentials, credentialsOf, findCredentials } from "./credentials.ts";
 import { isSystemError, unreadable } from "./entries.ts";
@@ -34,7 +36,7 @@ export interface Folder {
   /** The value of each key, with the file records and the markers of empty folders. */
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly leftOut: readonly LeftOut[];
-  /** Whether a key has no file only because that file is left out. */
+  /** Whether a key has no file only because that file is left out, or would be. */
   readonly keeps: (key: string) => boolean;
 }
 
@@ -48,16 +50,23 @@ export async function readFolder(ctl: Ctl, task: Task, folder: string): Promise<
     const listing = listFolder(folder, { includes, excludes }, ctl.env);
     const limits = { fileBytesMax: ctl.sendBytesMax, credentials: await credentialsOf(ctl) };
     const files = readListed(listing, { prefix, folder }, limits);
-    if (listing.problems.length > 0) refuse(problemsAdvice(folder, listing.problems));
+    if (listing.problems.length > 0)
+      refuse([...problemsAdvice(folder, listing.problems), ...laterNeeds(task, folder, files)]);
     const emptiness = emptinessAdvice(folder, listing);
     if (emptiness !== undefined) refuse(emptiness);
-    const keepsPath = keeperOf(folder, listing.leftOut, excludes);
+    const keepsPath = keeperOf(folder, listing, excludes);
     const keeps = (key: string): boolean => !files.has(key) && keepsPath(key.slice(prefix.length));
     return { files, leftOut: listing.leftOut, keeps };
   } catch (error) {
     if (!(error instanceof FolderError)) throw error;
     return refuse([error.message, "Nothing was deployed."]);
   }
+}
+
+/** Names the flags that the next refusals would name. The keys are unknown, so all files count. */
+function laterNeeds(task: Task, folder: string, files: Folder["files"]): string[] {
+  const changes = Array.from(files, ([key, staged]) => ({ key, staged, present: undefined }));
+  return [...syntaxHint(task, folder, changes), ...partsHint(task, changes)];
 }
 
 /** Adds what only the contents show to the listing. Throws `FolderError`. */
@@ -82,10 +91,12 @@ function readListed(
       const way = "If the machines need these credentials, deploy as another user.";
       return { what: "has the credentials of this command", ways: [way] };
     }
+    const placeholder = placeholderOf(file);
+    if (placeholder !== undefined) return placeholder;
     values.set(prefix + path, file);
     if (isExecutable ?? (mode & OWNER_EXECUTES) !== 0)
       values.set(executableRecordOf(prefix + path), EMPTY_BYTES);
-    return placeholderOf(file);
+    return undefined;
   };
   for (const file of files) {
     try {
@@ -100,17 +111,20 @@ function readListed(
   return values;
 }
 
-/**
- * An ignored file counts only while it exists: a commit may delete a tracked file that matches an
- * ignore rule, and its key must then go.
- */
-function keeperOf(folder: string, leftOut: readonly LeftOut[], excludes: PathMatcher): PathMatcher {
+function keeperOf(folder: string, listing: Listing, excludes: PathMatcher): PathMatcher {
+  const { leftOut, wouldIgnore } = listing;
   const kept = new Set(leftOut.filter((it) => it.reason !== "clutter").map((it) => it.path));
   return (path) => {
     if (path === "") return false;
     if (kept.has(path) || excludes(path)) return true;
     for (let end = path.indexOf("/"); end >= 0; end = path.indexOf("/", end + 1))
-      if (kept.has(path.slice(0, end + 1))) return existsSync(join(folder, path));
-    return false;
+      if (kept.has(path.slice(0, end + 1)) && existsSync(join(folder, path))) return true;
+    try {
+      return wouldIgnore(path);
+    } catch (error) {
+      // Without the rules, nobody knows whether the key may go.
+      if (isSystemError(error)) return true;
+      throw error;
+    }
   };
 }

@@ -23,11 +23,10 @@ export function problemsAdvice(folder: string, problems: readonly Problem[]): Ad
 export function emptinessAdvice(folder: string, { files, leftOut }: Listing): Advice | undefined {
   const left = new Set(leftOut.map(({ path }) => path));
   const taken = files.filter(({ path }) => !left.has(path));
-  const hasIgnored = leftOut.some(({ reason }) => reason === "ignored");
-  if (hasIgnored && taken.every(({ path }) => KEEPS_A_FOLDER.test(basename(path)))) {
+  if (taken.some(({ path }) => !KEEPS_A_FOLDER.test(basename(path)))) return undefined;
+  if (leftOut.some(({ reason }) => reason === "ignored")) {
     const what = `${quoteText(folder)} has no file but those that Git ignores`;
     return [what, "If those are meant, as with the output of a build, add --include='*'"];
   }
-  if (taken.length > 0) return undefined;
   return [`${quoteText(folder)} has no file`, "Check the command that should have filled it."];
 }

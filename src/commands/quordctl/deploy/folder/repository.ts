@@ -1,8 +1,8 @@
 /** What Git knows about the files on the disk. */
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
-import { askGit } from "./git-command.ts";
-import { readGitFiles } from "./git-files.ts";
+import { askDeleted, askGit } from "./git-command.ts";
+import { isClosed, readGitFiles, readIgnoreRules } from "./git-files.ts";
 
 /** Where a working tree is. Both paths are absolute. */
 export interface Location {
@@ -41,12 +41,21 @@ export class Repository {
   /** The absolute paths of the tracked entries that a sparse checkout lacks. */
   readonly missing: string[] = [];
   readonly #trackedFolders = new Set<string>();
+  readonly #location: Location;
+  /** The path of the deployed folder in the working tree, or "" for all of the tree. */
+  readonly #folder: string;
+  readonly #env: NodeJS.ProcessEnv;
+  /** Both are read when a key without a file first needs them. */
+  #rules: GitFacts["ignores"] | undefined;
+  #deleted: ReadonlySet<string> | undefined;
 
   /** `folder` is the part of the working tree of which the ignored files are needed. */
   constructor(location: Location, folder: string, env: NodeJS.ProcessEnv) {
     this.top = location.top;
-    const inner = pathWithin(location.top, folder) ?? "";
-    this.facts = askGit(location, inner, env) ?? readGitFiles(location, inner, env);
+    this.#location = location;
+    this.#folder = pathWithin(location.top, folder) ?? "";
+    this.#env = env;
+    this.facts = askGit(location, this.#folder, env) ?? readGitFiles(location, this.#folder, env);
     for (const [path, { isSparse }] of this.facts.index ?? []) {
       if (isSparse && !existsSync(join(this.top, path))) this.missing.push(resolve(this.top, path));
       for (let end = path.indexOf("/"); end >= 0; end = path.indexOf("/", end + 1))
@@ -68,6 +77,21 @@ export class Repository {
     if (this.tracks(real)) return "tracked";
     if (!this.facts.ignores(this.#pathOf(real), kind)) return "untracked";
     return this.facts.index === undefined ? "unsure" : "ignored";
+  }
+
+  /**
+   * For a file that this checkout may lack, such as the `.env` of another computer. A file that a
+   * commit has deleted was tracked, whatever the rules say. A shallow clone may not know that.
+   */
+  wouldIgnore(real: string): boolean {
+    const path = this.#pathOf(real);
+    this.#rules ??= readIgnoreRules(this.#location, this.#env);
+    if (this.tracks(real) || !this.#rules(path, "file")) return false;
+    this.#deleted ??= new Set(askDeleted(this.#location, this.#folder, this.#env));
+    // A folder above the file may have been a link or a submodule.
+    for (let end = path.length; end > 0; end = path.lastIndexOf("/", end - 1))
+      if (this.#deleted.has(path.slice(0, end))) return false;
+    return true;
   }
 
   #pathOf(real: string): string {
@@ -110,7 +134,8 @@ export class Repositories {
   #locationAt(top: string): Location | undefined {
     const gitPath = join(top, ".git");
     const isNamingFile = existsSync(gitPath) && statSync(gitPath).isFile();
-    if (isNamingFile || existsSync(join(gitPath, "HEAD"))) return { top, gitPath };
+    if (isNamingFile || isClosed(gitPath) || existsSync(join(gitPath, "HEAD")))
+      return { top, gitPath };
     return this.#named?.top === top ? this.#named : undefined;
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { chownSync, renameSync, rmSync } from "node:fs";
+import { chmodSync, chownSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freshDir } from "../../../../../test/lib/processes.ts";
@@ -68,6 +68,39 @@ test("the rules above the folder count, the user's own too, and the nearest rule
   const ignored = ["a.key", "tmp/b.key", "x", "a.local"].map((path) => `${path} (ignored)`);
   const taken = [".gitignore", "public.key", "tmp/a", "tmp/x"];
   assertLists(join(dir, "prod"), [...taken, ...ignored], { env: { HOME: home } });
+});
+
+test("the file of core.excludesFile counts, and the repository's choice comes before the user's", () => {
+  const config = '[core]\n\texcludesFile = "~/my ignores" # all projects\n';
+  const home = writeTree(freshDir(), {
+    ".gitconfig": config,
+    "my ignores": ".env",
+    other: "*.key",
+  });
+  const dir = repositoryOf({ a: "" }, { ".env": "", "job.key": "" });
+  assertLists(dir, ["a", ".env (ignored)", "job.key"], { env: { HOME: home } });
+  git(dir, "config", "core.excludesFile", join(home, "other"));
+  assertLists(dir, ["a", ".env", "job.key (ignored)"], { env: { HOME: home } });
+});
+
+test("a missing file is left out if Git ignores it, unless Git shows that it was tracked", () => {
+  const tracked = ["gone.key", "unlinked.key", "a"].map((name) => [`prod/${name}`, ""]);
+  const links = { "prod/on": "-> all", "prod/off": "-> all", "prod/all/a.key": "" };
+  const rules = { ".gitignore": "*.key\ncerts/" };
+  const dir = repositoryOf({ ...rules, ...links, ...Object.fromEntries(tracked) });
+  git(dir, "rm", "prod/gone.key", "prod/off");
+  git(dir, "commit", "-m", "Remove");
+  rmSync(join(dir, "prod/unlinked.key"));
+  const ignored = ["job.key", "certs/a/b", "on/b.key"];
+  const removed = ["gone.key", "off/a.key"];
+  const others = ["unlinked.key", "b", "mine.key", "/x.key", "../x.key", "x\0/a.key"];
+  const leftOutWith = (env: NodeJS.ProcessEnv) => {
+    const choice = { includes: matcherOf(["mine.key"]), excludes: () => false };
+    const { wouldIgnore } = listFolder(join(dir, "prod"), choice, env);
+    return [...ignored, ...removed, ...others].filter(wouldIgnore);
+  };
+  assert.deepEqual(leftOutWith(GIT_ENV), ignored);
+  assert.deepEqual(leftOutWith(WITHOUT_GIT), [...ignored, ...removed]);
 });
 
 test("names that mean something to Git or to a shell are only names", () => {
@@ -220,6 +253,18 @@ test("the checkout of another user is read as any other", {
   chownSync(dir, 1234, 1234);
   assert.throws(() => git(dir, "status"), /dubious ownership/);
   assertLists(dir, [".gitignore", "a.key", "job.key (ignored)"]);
+});
+
+test("the ignore rules count although only another user may look into .git", {
+  skip: process.getuid?.() !== 0,
+}, (t) => {
+  const dir = repositoryOf({ ".gitignore": "*.key" }, { "job.key": "" });
+  chmodSync(dir, 0o755);
+  chmodSync(join(dir, ".git"), 0o700);
+  t.after(() => process.seteuid!(0));
+  process.seteuid!(1234);
+  const expected = [".gitignore", "job.key: matches an ignore rule"];
+  assert.deepEqual(linesOf(dir, { env: WITHOUT_GIT }), expected);
 });
 
 test("the variables of a hook count only for the working tree that they name", () => {

@@ -16,6 +16,8 @@ import { pathWithin, Repositories, type Repository, type Standing } from "./repo
 const ENTRIES_MAX = 100_000;
 const DEPTH_MAX = 100;
 
+const NO_NAME = /^\.{0,2}$|\0/;
+
 const UNSURE =
   "matches an ignore rule, and Git does not say whether it is tracked: see git status, or name " +
   "it in --include";
@@ -61,7 +63,15 @@ class Walk {
   readonly #shown: string;
   readonly #root: Root;
   readonly #choice: Choice;
-  readonly #listing: Listing = { files: [], emptyFolders: [], leftOut: [], problems: [] };
+  readonly #listing: Listing = {
+    files: [],
+    emptyFolders: [],
+    leftOut: [],
+    problems: [],
+    wouldIgnore: (path) => this.#wouldIgnore(path),
+  };
+  /** The visited folders, by their paths. */
+  readonly #folders = new Map<string, Place>();
   #entries = 0;
 
   constructor(path: string, root: Root, choice: Choice) {
@@ -99,6 +109,7 @@ class Walk {
 
     const has = (name: string): boolean => entries.some((entry) => entry.name === name);
     const inside = { ...this.#enter(place, { hasGit: has(".git") }), around: [...around, real] };
+    this.#folders.set(path, inside);
     // Kubernetes keeps a volume's files in `..2027_01_10…`, and links to them through `..data`.
     const isVolume = has("..data") && inside.repository?.tracks(join(real, "..data")) !== true;
     const takenBefore = this.#takenCount;
@@ -189,6 +200,17 @@ class Walk {
       if (this.#choice.excludes(whole)) continue;
       this.#refuse(whole, "is missing in this sparse checkout", "$ git sparse-checkout disable");
     }
+  }
+
+  /** `path` comes from a key, so it may be no path of a file at all. */
+  #wouldIgnore(path: string): boolean {
+    const parts = path.split("/");
+    if (parts.length > DEPTH_MAX || parts.some((part) => NO_NAME.test(part))) return false;
+    if (this.#folders.has(path)) return false;
+    const depth = parts.findLastIndex((_, end) => this.#folders.has(parts.slice(0, end).join("/")));
+    const place = this.#folders.get(parts.slice(0, depth).join("/"))!;
+    if (this.#includes(place, path)) return false;
+    return place.repository?.wouldIgnore(join(place.real, ...parts.slice(depth))) === true;
   }
 
   #includes({ isOutside }: Place, path: string): boolean {
