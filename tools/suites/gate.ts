@@ -47,6 +47,7 @@ const REAL: readonly string[] = [
   "rollout",
   "stages",
   "sim-deploy",
+  "checkouts",
   "failover --quick",
   "cuts --any-speed",
   "links --programs quord --mbit 20",

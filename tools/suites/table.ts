@@ -62,6 +62,7 @@ export const SUITES: Groups = {
     ["sim-backup", "sim/backup/main.ts", 7, "", "a simulated backup in a failing store"],
     ["sim-members", "sim/members-file/main.ts", 2, "", "simulated clusters that follow a list"],
     ["sim-deploy", "deploys/main.ts", 15, "etcd", "deployments through faults at each step"],
+    ["checkouts", "checkouts/main.ts", 12, "git, curl", "deployed folders against Git's checkouts"],
     ["robustness", "robustness/main.ts", 18, "etcd, curl", "etcd's own tests, with failpoints"],
     ["explore", "explore/main.ts", 5, "", "every order of a few faults in small clusters"],
     ["unreached", "unreached/main.ts", 7, "", "branches of the core that no simulation runs"],
