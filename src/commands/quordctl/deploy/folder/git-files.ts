@@ -11,7 +11,7 @@ import type { GitFacts, Location } from "./repository.ts";
 
 const SHA1_BYTES = 20;
 const SHA256_BYTES = 32;
-const OF_MISSING_FILE = ["EACCES", "ENOENT", "ENOTDIR", "EISDIR", "ENAMETOOLONG", "ELOOP"];
+const OF_MISSING_FILE = new Set(["EACCES", "ENOENT", "ENOTDIR", "EISDIR", "ENAMETOOLONG", "ELOOP"]);
 /** A value of Git's settings may have quotes, and a comment after it. */
 const EXCLUDES_FILE =
   /^[ \t]*(?:\[core\][ \t]*)?excludesfile[ \t]*=[ \t]*(?:"(.*?)"|([^#;\r\n]*))/gim;
@@ -127,7 +127,7 @@ function textOf(path: string): string {
   try {
     return new TextDecoder().decode(readFileSync(path));
   } catch (error) {
-    if (OF_MISSING_FILE.includes((error as SystemError).code ?? "")) return "";
+    if (OF_MISSING_FILE.has((error as SystemError).code ?? "")) return "";
     throw error;
   }
 }
