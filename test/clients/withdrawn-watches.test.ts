@@ -164,46 +164,29 @@ test(
   },
 );
 
-test(
-  "behind etcd's proxy, a client that never cancels silences no other",
-  NEEDS_ETCD,
-  async (t) => {
-    const { fixture, root } = await start(t);
-    await root.users.add("old", "pw");
-    await root.users.grantRole("old", "app");
-    await root.auth.enable();
-    const proxy = await startProxy("grpc-proxy", [fixture.endpoint], { kind: "etcd" });
-    const old = new App(proxy.endpoint);
-    t.after(() => proxy.kill().then(() => old.close()));
-    old.token = (await fixture.rpc.call(AUTHENTICATE, { name: "old", password: "pw" })).token;
-    const stream = new WatchStream(old);
-    await stream.create({ key: bytes("secret") });
-    await root.users.delete("old");
-    await until(() => stream.responses.some(({ canceled }) => canceled));
-    const other = etcdctlWatch(t, root, proxy.endpoint, "app");
-    for (const value of ["first", "second"]) await other.sees(value);
-    assert.deepEqual(stream.revisions, []);
-  },
-);
-
-test(
-  "behind etcd's proxy, a compacted watch silences no other (etcd #10650)",
-  NEEDS_ETCD,
-  async (t) => {
-    const { fixture, root } = await start(t);
-    await root.put("secret", "old");
-    const { revision } = await root.put("secret", "new");
-    await root.compact(revision);
-    const proxy = await startProxy("grpc-proxy", [fixture.endpoint], { kind: "etcd" });
-    const late = new App(proxy.endpoint);
-    t.after(() => proxy.kill().then(() => late.close()));
-    const stream = new WatchStream(late);
-    await stream.create({ key: bytes("secret"), startRevision: 1n });
-    await until(() => stream.responses.some(({ canceled }) => canceled));
-    const other = etcdctlWatch(t, root, proxy.endpoint, "app");
-    for (const value of ["first", "second"]) await other.sees(value);
-  },
-);
+// Some clients resume at the highest revision of any header, also of one that ends the watch.
+test("behind etcd's proxy, an ended watch shows no future revision", NEEDS_ETCD, async (t) => {
+  const { fixture, root } = await start(t);
+  await root.put("secret", "old");
+  const { revision } = await root.put("secret", "new");
+  await root.compact(revision);
+  await root.users.add("old", "pw");
+  await root.users.grantRole("old", "app");
+  await root.auth.enable();
+  const proxy = await startProxy("grpc-proxy", [fixture.endpoint], { kind: "etcd" });
+  const old = new App(proxy.endpoint);
+  t.after(() => proxy.kill().then(() => old.close()));
+  old.token = (await fixture.rpc.call(AUTHENTICATE, { name: "old", password: "pw" })).token;
+  const stream = new WatchStream(old);
+  const ends = () => stream.responses.filter(({ canceled }) => canceled);
+  await stream.create({ key: bytes("secret"), startRevision: 1n });
+  await until(() => ends().length === 1);
+  // With the same range, the proxy would add this watch to the ended one (etcd #10650).
+  await stream.create({ key: bytes("secret"), rangeEnd: bytes("secret\0") });
+  await root.users.delete("old");
+  await until(() => ends().length >= 2);
+  for (const { header } of ends()) assert.equal(Number(header.revision ?? 0), 0);
+});
 
 test("watches over JSON and WebSocket get the denial, and no later value", async (t) => {
   const { fixture, root } = await start(t);

@@ -37,13 +37,6 @@ const NO_WATCH_ID = -1n;
 const RESTORED_REVISION_MIN = 1e12;
 /** More than a member lags: the revisions of five minutes of puts at its highest rate. */
 const LAG_REVISIONS_MAX = 1e7;
-/**
- * The revision in the header that ends a watch of etcd's grpc-proxy. The proxy keeps an ended watch
- * until its last client has cancelled, and lets it serve each new watch of the range that is not
- * behind its last header. Those would stay silent (etcd #10650), so the header is ahead of all
- * watches. A client that resumes after this revision meets `isOfLostHistory`.
- */
-const UNREACHED_REVISION = BUMPED_REVISION_MAX - 1;
 
 /** etcd's reasons for refusing a watch. */
 export const WATCH_REFUSALS: Record<WatchRefusal, string> = {
@@ -120,8 +113,7 @@ export class WatchCall implements WatchSink {
 
   compacted(watcher: Watcher, compactRevision: number): boolean {
     this.#endSpan(watcher.id);
-    const revision = this.#mayBeProxy ? UNREACHED_REVISION : 0;
-    return this.#sendControl(revision, { watchId: watcher.id, canceled: true, compactRevision });
+    return this.#sendControl(0, { watchId: watcher.id, canceled: true, compactRevision });
   }
 
   progress(watcher: Watcher | undefined, revision: number): boolean {
@@ -169,7 +161,7 @@ export class WatchCall implements WatchSink {
     this.#reply(this.#hub.revision, { watchId: made.id, created: true });
     if (!this.#permit.confirm(made)) return;
     if (isOfLostHistory(request.startRevision, this.#hub.revision))
-      this.#end(made, 0, { compactRevision: this.#hub.revision });
+      this.#end(made, { compactRevision: this.#hub.revision });
   }
 
   /**
@@ -179,7 +171,7 @@ export class WatchCall implements WatchSink {
   #refuseToProxy({ id: watchId }: Watcher, failure: Failure): void {
     this.#stream.cancel(watchId);
     this.#reply(this.#hub.revision, { watchId, created: true });
-    this.#reply(UNREACHED_REVISION, { ...this.#asCompaction(failure), watchId, canceled: true });
+    this.#reply(0, { ...this.#asCompaction(failure), watchId, canceled: true });
   }
 
   #cancel(watchId: bigint): void {
@@ -194,10 +186,9 @@ export class WatchCall implements WatchSink {
   /** Ends a watch that is forbidden by now. */
   #withdraw(watcher: Watcher, reason: Withdrawal): void {
     const failure = fail(reason);
-    if (this.#mayBeProxy) this.#end(watcher, UNREACHED_REVISION, this.#asCompaction(failure));
+    if (this.#mayBeProxy) this.#end(watcher, this.#asCompaction(failure));
     else if (reason !== "permissionDenied") this.#endForLogin(failure);
-    // As after a compaction, the header has no revision.
-    else this.#end(watcher, 0, { cancelReason: textToBytes(reasonOf(failure)) });
+    else this.#end(watcher, { cancelReason: textToBytes(reasonOf(failure)) });
   }
 
   /**
@@ -208,12 +199,18 @@ export class WatchCall implements WatchSink {
     return { cancelReason: textToBytes(reasonOf(failure)), compactRevision: this.#hub.revision };
   }
 
-  /** Responds even if the buffer is full: the response is smaller than the freed watcher. */
-  #end(watcher: Watcher, headerRevision: number, why: Omit<WatchControl, "watchId">): void {
+  /**
+   * Responds even if the buffer is full: the response is smaller than the freed watcher.
+   *
+   * As after a compaction, the header has no revision. A future one would keep etcd's grpc-proxy
+   * from adding new watches to the ended one (etcd #10650). But the proxy passes the header on, and
+   * some clients resume at the highest revision that they have seen.
+   */
+  #end(watcher: Watcher, why: Omit<WatchControl, "watchId">): void {
     this.#stream.end(watcher);
     (this.#withdrawn ??= new Set()).add(watcher.id);
     this.#endSpan(watcher.id);
-    this.#sendControl(headerRevision, { ...why, watchId: watcher.id, canceled: true });
+    this.#sendControl(0, { ...why, watchId: watcher.id, canceled: true });
   }
 
   /**
