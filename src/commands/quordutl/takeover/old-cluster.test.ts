@@ -45,12 +45,16 @@ const CASES: readonly (readonly [claim: string, members: string, says: RegExp])[
   ["a member that hides its log", "down, mute, down, down, down", /Error: another member may/],
   ["one failed handshake", "down, handshake, down, down, down", /Error: another member may/],
   ["a running member with the latest log", "running, up, down, down, down", /^("http.*\n){4}$/],
-  ["a running member that lags", "running, longer, down, down, down", /Error: another member has/],
-  ["a running member in a quorum", "running, up, down", /Error: the old cluster still has a/],
+  ["a running member that lags", "running, longer, down, down, down", /Error: .* has later.*hooks/],
+  ["a running member in a quorum", "running, up, down", /Error: .* still has a quorum.*hooks/],
   ["a running etcd that lags", "etcd 3 running, etcd 4, down, down", /Error: another member has/],
   ["a running etcd that leads", "etcd 4 running, etcd 3, down, down", /^("http.*\n){3}$/],
-  ["a running member beside etcd", "running, etcd 3, down, down", /Error: another member may/],
-  ["a member that should run", "down running, down, down", /Error: .* cannot be compared/],
+  [
+    "a running member beside etcd",
+    "running, etcd 3, down, down",
+    /Error: .* may have later.*hooks/,
+  ],
+  ["a member that should run", "down running, down, down", /Error: .* cannot be compared.*hooks/],
   ["a running process without data", "empty running, up, down", /compared.* no usable data/],
 ];
 

@@ -36,6 +36,8 @@ export type PeerTlsFlags = FlagValues<typeof PEER_TLS_FLAGS>;
 
 /** Enough for a lost packet and for a second name server, which is asked after 5 s. */
 const DIAL_MS = 10_000;
+/** A dry run by URL has no `--force`, and Helm's flag of that name replaces objects. */
+const SKIP_DRY_RUN = "skip this comparison (with the Helm chart: helm upgrade --no-hooks)";
 
 interface OldCluster extends Progress, Pick<OldState, "self" | "memberLists"> {
   /** Set for a dry run on a member that is still to be stopped. */
@@ -80,7 +82,7 @@ export async function checkOldCluster(utl: Utl, old: OldCluster, tls: PeerTlsFla
   for (const url of [...findings.keys()].toSorted()) {
     if (!old.self.peerUrls.includes(url)) utl.err(`${quoteText(url)} ${findings.get(url)!.text}\n`);
   }
-  const refusal = refusalOf(old, findings) ?? lossOf(findings);
+  const refusal = refusalOf(old, findings) ?? lossOf(old, findings);
   if (refusal !== undefined) throw new Exit(EXIT.error, refusal);
   if (!old.isRunning && [...findings.values()].some(({ state }) => state !== "gone"))
     utl.err("Warning: an old member still runs; stop it\n");
@@ -98,7 +100,8 @@ export async function checkRunningMember(
   const config = configOf({ name: "", peerUrls: [url] }, tls);
   const old = await runningAt(url, config).catch((error: Error) => {
     const what = `${quoteText(url)} cannot be compared with the other members`;
-    throw new Exit(EXIT.error, `${what}: ${quoteText(error.message)}`);
+    const advice = `If it is stopped, or a network policy hides it, ${SKIP_DRY_RUN}`;
+    throw new Exit(EXIT.error, `${what}: ${quoteText(error.message)}. ${advice}`);
   });
   await checkOldCluster(utl, old, tls);
   return old.self.name;
@@ -118,6 +121,11 @@ function listsOf({ memberLists }: OldCluster, findings: Findings): OldCluster["m
   return [...memberLists, ...[...findings.values()].map(({ members = [] }) => members)];
 }
 
+/** How the user goes on despite a refusal. */
+function overrideOf({ isRunning }: OldCluster): string {
+  return isRunning ? SKIP_DRY_RUN : "use --force";
+}
+
 function refusalOf(old: OldCluster, findings: Findings): string | undefined {
   type Test = (member: ClusterMember) => boolean;
   const isSelf: Test = ({ id }) => id === old.self.id;
@@ -130,7 +138,7 @@ function refusalOf(old: OldCluster, findings: Findings): string | undefined {
       .map((members) => members.filter(({ isLearner }) => !isLearner))
       .some((voters) => !voters.every(isSelf) && isMajority(voters, counts));
   if (hasQuorum(runs))
-    return "the old cluster still has a quorum. Stop its members, or use --force if no client can reach them";
+    return `the old cluster still has a quorum. Stop its members, or ${overrideOf(old)} if no client can reach them`;
   // A member that stands by has its ports open, but does not lock its files.
   if (!old.isRunning && !old.self.peerUrls.every((url) => findings.get(url)?.isUnreached))
     return "this member still answers at its URL. Stop it first, or use --force if that is another process";
@@ -139,23 +147,23 @@ function refusalOf(old: OldCluster, findings: Findings): string | undefined {
   if (!hasQuorum((member) => isSelf(member) || mayRun(member))) return undefined;
   return (
     "the old cluster may still have a quorum. With TLS, give the member's --certs or its " +
-    "--peer-* flags. If you know that the old members are gone, use --force"
+    `--peer-* flags. If you know that the old members are gone, ${overrideOf(old)}`
   );
 }
 
 /** The refusal for writes that a takeover on another member would keep. */
-function lossOf(findings: Findings): string | undefined {
+function lossOf(old: OldCluster, findings: Findings): string | undefined {
   const all = [...findings.values()];
   if (all.some(({ lead }) => lead === "later")) {
     return (
       "another member has later writes, which this takeover would lose. Take over on the member " +
-      "with the latest log instead, or use --force to give those writes up"
+      `with the latest log instead, or ${overrideOf(old)} to give those writes up`
     );
   }
   if (!all.some(({ state, lead }) => state === "unknown" || lead === "unknown")) return undefined;
   return (
     "another member may have later writes. With TLS, give the member's --certs or its --peer-* " +
-    "flags. Otherwise stop that member, and compare the two with --dry-run; or use --force"
+    `flags. Otherwise stop that member, and compare the two with --dry-run; or ${overrideOf(old)}`
   );
 }
 
