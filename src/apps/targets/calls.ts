@@ -1,7 +1,6 @@
 /** Calls on the disk that the files of this module share. */
 import * as fs from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { setImmediate } from "node:timers/promises";
 import { makeDirectoriesInPool } from "../../common/files/index.ts";
 
 /** Calls that end together wake the event loop once. More of them would make its turn long. */
@@ -24,7 +23,7 @@ export async function inBatches<T>(
     const failure = results.find((result) => result.status === "rejected");
     if (failure !== undefined) throw failure.reason;
     // Work that needs no call on the disk would otherwise all happen in one turn.
-    if (!isDone) await setImmediate();
+    if (!isDone) await new Promise(setImmediate);
   }
 }
 

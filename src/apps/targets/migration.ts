@@ -5,7 +5,7 @@
  *   .NAME.quord-files      {"version": 1, "files": ["a"], "folders": [], "added": ["a"],
  *                           "replaced": [SAVED], "unstaged": [SAVED]}
  *   .NAME.quord-unstaged   {"version": 1, "unstaged": [SAVED]}, with no SAVED if there was no file
- *   .NAME.quord-old        the old single file, or a folder with the old files by index, and `plan`:
+ *   .NAME.quord-old        the old single file, or a folder with old files by index, and `plan`:
  *                          {"version": 1, "files": [{"name": "a", "existed": true}],
  *                           "newFolders": []}
  *   .NAME.quord-none       stands for an old single file that did not exist

@@ -206,6 +206,26 @@ test("an edit anywhere in a large folder is found, and the next change overwrite
   assert.deepEqual(disk.listing, { ...tree, "0/0": "3" });
 });
 
+test("after a check of a large folder, an edit that keeps the size and the time is found", async (t) => {
+  const tree = Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`${i % 3}/${i}`, "1"]));
+  const disk = new Disk(tree);
+  fs.utimesSync(join(disk.out, "1/1"), 1000, 1000);
+  // By then no file is too new for its stamp to count.
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 60_000 });
+  await disk.put(tree);
+  const check = async () => void writeListing(disk.out, { "2/2": "by the check" });
+  await disk.put({ ...tree, "0/0": "2" }, { check });
+  assert.equal(await disk.target.isIntact(), false);
+  await disk.put({ ...tree, "0/0": "3" }, { check: async () => undefined });
+  assert.equal(await disk.target.isIntact(), true);
+  const { ctimeMs } = fs.statSync(join(disk.out, "1/1"));
+  while (fs.statSync(join(disk.out, "1/1")).ctimeMs === ctimeMs) {
+    writeListing(disk.out, { "1/1": "2" });
+    fs.utimesSync(join(disk.out, "1/1"), 1000, 1000);
+  }
+  assert.equal(await disk.target.isIntact(), false);
+});
+
 test("no file is removed by a manifest that cannot be trusted", async () => {
   const disk = new Disk({ "../victim": "kept" });
   await disk.put({ a: "1" });

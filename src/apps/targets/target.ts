@@ -144,7 +144,8 @@ export class Target {
     if (!this.spec.isFolder && changes.size === 0)
       for (const [name, state] of await this.#scanner.scan(place, tree.files.keys()))
         patch.set(name, state);
-    return makeCheckCopy(place, patch, this.state);
+    const copy = await makeCheckCopy(place, patch, this.state);
+    return { ...copy, remove: () => copy.remove().then(() => this.#scanner.forgiveLinks(place)) };
   }
 
   saveUndo({ changes }: Replacement): Promise<void> {

@@ -43,6 +43,7 @@ export function parentOf(name: string): string {
 
 /** The name of a file that only one of the trees has, or that differs; undefined if there is none. */
 export function firstDifference(a: Tree, b: Tree): string | undefined {
+  if (a === b) return undefined;
   for (const [name, file] of a.files) {
     const other = b.files.get(name);
     if (other?.isExecutable !== file.isExecutable || !isSameBytes(file, other)) return name;

@@ -36,7 +36,18 @@ export function copyFolder(target: string, reserved: readonly string[] = []): Ma
     reserved.length > 0 && reserved.includes(join(target, name));
   const problemOf = (name: string): string | undefined =>
     fileNameProblem(name) ?? (isReserved(name) ? "the agent uses that file otherwise" : undefined);
-  return { text: "", error: undefined, make: ({ keys }) => treeOf(keys, problemOf) };
+  // Each step of a stage asks for the tree again, and most steps change no key.
+  let last: { readonly keys: readonly Mounted[]; readonly tree: Tree } | undefined;
+  const make = async ({ keys }: Snapshot): Promise<Tree> => {
+    if (last === undefined || !last.keys.every((one, i) => hasSamePairs(one, keys[i]!)))
+      last = { keys, tree: await treeOf(keys, problemOf) };
+    return last.tree;
+  };
+  return { text: "", error: undefined, make };
+}
+
+function hasSamePairs({ pairs: a }: Mounted, { pairs: b }: Mounted): boolean {
+  return a.length === b.length && a.every((pair, i) => pair === b[i]);
 }
 
 /** Such a key is a folder marker or a file record. It becomes no file. */
