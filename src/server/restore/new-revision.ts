@@ -10,12 +10,8 @@
  * above the clock's. Where they fail, `isOfLostHistory` in the module `api` still tells watchers.
  */
 import { EXIT, Exit } from "../../common/command-line/index.ts";
+import { REVISIONS_PER_MS_MAX } from "../../wire/proto/index.ts";
 
-/**
- * A bound on the revisions that a cluster can write in a millisecond: six times the rate of a
- * member that takes puts as fast as it can.
- */
-const REVISIONS_PER_MS_MAX = 200;
 /** Any fixed time in the past would do. This one leaves revisions for over a thousand years. */
 const CLOCK_START_MS = Date.UTC(2026, 0, 1);
 /** The revisions of 16 years. */

@@ -63,7 +63,7 @@ export { messageToJson } from "./json.ts";
 export { jsonToProtobuf } from "./json-read.ts";
 export { FROM_KEY, isOpenEnd, type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
 export { PASSWORD_BYTES_MAX } from "./password.ts";
-export { BUMP_MIN } from "./revision-bump.ts";
+export { BUMP_MIN, RESTORED_REVISION_MIN, REVISIONS_PER_MS_MAX } from "./revision-bump.ts";
 export { decodeForLog, entryText, messageText, putText, txnText } from "./text.ts";
 export {
   decodeMessage,

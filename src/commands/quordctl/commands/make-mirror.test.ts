@@ -187,6 +187,24 @@ for (const [options, evidence] of [
   });
 }
 
+test("after a restore, --prune outlasts a compaction, but not the jump of five minutes", async (t) => {
+  const [from, to] = [await site(t, "a=1"), await site(t)];
+  await from.server.restore(await from.server.snapshot(), { bumpRevision: 1e12 });
+  const mirror = start(t, from, to, "--prune");
+  await mirror.copies("a=1");
+  from.relay.cut();
+  for (const txn of ["a=2", "a=3"]) await from.write(txn);
+  await from.compact();
+  from.relay.heal();
+  await mirror.copies("a=3");
+  const snapshot = await from.server.snapshot();
+  await from.write("b=1");
+  await mirror.copies("a=3 b=1");
+  await from.server.restore(snapshot, { bumpRevision: 5 * 60 * 200_000 });
+  await mirror.says(/restored: its revision has jumped/);
+  assert.equal(await to.pairs(), "a=3 b=1");
+});
+
 for (const [name, laterWrites] of [
   ["is noticed", 0],
   ["has caught up, and goes unnoticed", 10],

@@ -102,6 +102,7 @@ export class Mirror {
         if (this.#failures.isNew(error)) this.#say(error.message);
       } finally {
         ending.abort();
+        this.#seen.noteEndOfSession();
       }
     }
   }

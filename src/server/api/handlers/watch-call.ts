@@ -7,6 +7,7 @@ import {
   type Failure,
   fail,
   FRAGMENT_FIELD,
+  RESTORED_REVISION_MIN,
   type WatchControl,
   type WatchCreateRequest,
 } from "../../../wire/proto/index.ts";
@@ -33,8 +34,6 @@ const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 const FIRST_KEY = Uint8Array.of(0);
 /** The watch id in responses that concern no particular watch. */
 const NO_WATCH_ID = -1n;
-/** The lowest revision that counts as one from a restore, which begins at trillions. */
-const RESTORED_REVISION_MIN = 1e12;
 /** More than a member lags: the revisions of five minutes of puts at its highest rate. */
 const LAG_REVISIONS_MAX = 1e7;
 

@@ -320,7 +320,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     plant(
       "backup-copy-repeats-revisions",
       "a second restore from a copy without the record repeats revisions",
-      "server/restore/new-revision.ts",
+      "wire/proto/revision-bump.ts",
       "REVISIONS_PER_MS_MAX = 200",
       "REVISIONS_PER_MS_MAX = 0",
     ),
