@@ -75,18 +75,23 @@ export class Deployment {
     return this.#calls.persist(() => differenceOf(this.#calls.read, this.#name, request, 0));
   }
 
-  /** Writes nothing. Takes about 2 s, until each machine has renewed its lease. */
-  async plan(request: Request): Promise<Plan> {
+  /**
+   * Writes nothing. Takes about 2 s, until each machine has renewed its lease. Before that wait,
+   * `inspect` gets the changes of a request with files, and may throw.
+   */
+  async plan(request: Request, inspect?: (difference: Difference) => void): Promise<Plan> {
     const [name, { read }] = [this.#name, this.#calls];
     const fresh = { name, id: randomUUID(), owner: randomUUID(), openedAt: Date.now() };
-    const subject = await this.#calls.persist(async () => {
+    const { subject, compared } = await this.#calls.persist(async () => {
       const found = await this.#keys.find();
       const rival = found.open ? undefined : await this.#keys.findRival();
       if (rival !== undefined) throw new Refused({ kind: "stageOpen", stage: rival });
       const difference = request.files && (await differenceOf(read, name, request, found.revision));
       const staged = found.open ? await filesOfStage(read, found.open) : [];
-      return subjectOf(found, { wanted: difference?.files, staged }, request, fresh);
+      const changes = { wanted: difference?.files, staged };
+      return { subject: subjectOf(found, changes, request, fresh), compared: difference };
     });
+    if (compared !== undefined) inspect?.(compared);
     this.#fleet = new Fleet(this.#calls, subject.stage);
     const { reading, silent } = await this.#lookForLife(subject.stage);
     const whole = planOf(subject, request, reading, silent);

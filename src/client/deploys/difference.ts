@@ -18,6 +18,8 @@ import { isSameValue } from "./subject.ts";
 export interface Difference {
   /** In the order of the keys. */
   readonly files: readonly GuardedFile[];
+  /** The keys that the request's `keeps` picks, without file records. */
+  readonly kept: readonly string[];
 }
 
 type Stored = ReadonlyMap<string, api.KeyValue>;
@@ -53,7 +55,8 @@ export async function differenceOf(
     present: stored.get(key)?.value,
     staged: wanted.get(key),
   }));
-  return { files };
+  const kept = stored.keys().filter((key) => !isFileRecord(key) && request.keeps?.(key) === true);
+  return { files, kept: inByteOrder([...kept]) };
 }
 
 function isDeleted(key: string, stored: Stored, request: Request): boolean {

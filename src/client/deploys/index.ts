@@ -13,6 +13,7 @@
  */
 export { batchProblem } from "./batches.ts";
 export { Deployment, type DeploymentOptions } from "./deployment.ts";
+export type { Difference } from "./difference.ts";
 export type { Commit, DeployEvent, Outcome, Problem } from "./outcome.ts";
 export type { Plan } from "./plan.ts";
 export { DEFAULT_PACE, type Refusal, Refused, type Request } from "./request.ts";

@@ -1,5 +1,5 @@
 /** What `deploy` says at its end: after an outcome, or when it has stopped before one. */
-import { quoteText } from "../../../common/base/index.ts";
+import { counted, quoteText } from "../../../common/base/index.ts";
 import type { Advice } from "../../../common/command-line/index.ts";
 import type {
   Commit,
@@ -14,7 +14,6 @@ import type { Ctl } from "../ctl.ts";
 import { undoLine } from "../rollback/undo-line.ts";
 import {
   commandLine,
-  counted,
   halfWrittenWays,
   namesOf,
   problemLines,
@@ -86,7 +85,8 @@ function committedEnding(ctl: Ctl, key: string, outcome: Of<"committed">, plan: 
     const current = `${counted(machines, "machine is", "machines are")} current`;
     return { json, isSuccess, advice: [`${what}: ${current}, at revision ${revision}.`] };
   }
-  const problem = notCurrent(rollout) ?? `only ${machines} of ${counted(plan.reporting)} report`;
+  const problem =
+    notCurrent(rollout) ?? `only ${machines} of ${counted(plan.reporting, "machine")} report`;
   const phase: Phase = plan.isUnchanged
     ? { kind: "confirming" }
     : { kind: "committed", revision, before };

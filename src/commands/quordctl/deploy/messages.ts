@@ -1,5 +1,5 @@
 /** The parts of which the messages of `deploy` are made. Scripts get the same texts as people. */
-import { readableText } from "../../../common/base/index.ts";
+import { counted, readableText } from "../../../common/base/index.ts";
 import {
   type Advice,
   adviceText,
@@ -16,9 +16,6 @@ import type { Ctl } from "../ctl.ts";
 const NAMES_SHOWN_MAX = 10;
 
 export const oneLine = (text: string): string => readableText(text).replaceAll("\t", " ");
-
-export const counted = (count: number, one = "machine", many = `${one}s`): string =>
-  `${count} ${count === 1 ? one : many}`;
 
 export function namesOf(names: readonly string[], max = NAMES_SHOWN_MAX): string {
   const more = names.length > max ? `, and ${names.length - max} more` : "";

@@ -21,6 +21,7 @@ import {
 import {
   type DeployEvent,
   Deployment,
+  type Difference,
   type Outcome,
   type Plan,
   Refused,
@@ -42,7 +43,7 @@ import {
   stateLines,
 } from "./endings.ts";
 import { earlierFiles, readFiles, type Wanted } from "./files.ts";
-import { keptAdvice, keptKeys, leftOutLines } from "./folder/notes.ts";
+import { keptAdvice, leftOutLines } from "./folder/notes.ts";
 import { fail, oneLine, say } from "./messages.ts";
 import { partsHint } from "./parts-hint.ts";
 import { NEEDS_USER, permissionAdvice } from "./permissions.ts";
@@ -118,10 +119,10 @@ class Session {
     fail(this.#ctl, [...advice, ...partsHint(this.#task, changes)], EXIT.invalidInput);
   }
 
-  /** Says which files are left out, and returns that as fields of a JSON event. */
-  async #tellLeftOut(wanted: Wanted | undefined): Promise<object> {
+  /** Checks the syntax, says which files are left out, and returns that as fields of a JSON event. */
+  #inspect(wanted: Wanted | undefined, { files, kept }: Difference): object {
+    this.#checkSyntax(files);
     if (wanted === undefined || !this.#task.name.endsWith("/")) return {};
-    const kept = await keptKeys(this.#read, this.#task, wanted);
     for (const line of leftOutLines(wanted.leftOut)) this.#display.line(line);
     this.#warn(keptAdvice(kept));
     return { leftOut: wanted.leftOut, kept };
@@ -130,9 +131,9 @@ class Session {
   /** Asks no machine, so that one which is down does not hide the answer. */
   async #tellDrift(wanted: Wanted): Promise<void> {
     const [ctl, task] = [this.#ctl, this.#task];
-    const { files } = await this.#deployment.compare(this.#requestOf(wanted));
-    this.#checkSyntax(files);
-    const leftOut = await this.#tellLeftOut(wanted);
+    const difference = await this.#deployment.compare(this.#requestOf(wanted));
+    const { files } = difference;
+    const leftOut = this.#inspect(wanted, difference);
     const { stages } = await openStages(this.#read, task.name);
     if (ctl.format === "simple") ctl.show(filesView(task, files, ctl.flags.hex));
     for (const line of stages.flatMap(stageLines)) this.#display.line(line);
@@ -150,13 +151,13 @@ class Session {
 
   async #deploy(wanted: Wanted | undefined): Promise<void> {
     const [ctl, task] = [this.#ctl, this.#task];
-    const request = this.#requestOf(wanted);
-    // The plan waits for the machines, and a slip in a file should be told at once.
-    if (task.path !== undefined) this.#checkSyntax((await this.#deployment.compare(request)).files);
-    const leftOut = await this.#tellLeftOut(wanted);
     // A mistyped name in --skip may be why the plan is refused, so its warning comes first.
     this.#warn(await skipWarning(this.#read, task));
-    const plan = await this.#deployment.plan(request);
+    let leftOut: object = {};
+    // The plan waits for the machines, and a slip in a file should be told at once.
+    const plan = await this.#deployment.plan(this.#requestOf(wanted), (difference) => {
+      leftOut = this.#inspect(wanted, difference);
+    });
     if (plan.isOpen) this.#foundStage = plan.stage;
     if (ctl.format === "json")
       this.#display.json("plan", { ...planJson(task, plan, ctl.flags.hex), ...leftOut });

@@ -1,14 +1,8 @@
 /** What the plan says about the files that are left out. */
-import { bytesToAnyText, counted, isFileRecord } from "../../../../common/base/index.ts";
+import { counted } from "../../../../common/base/index.ts";
 import type { Advice } from "../../../../common/command-line/index.ts";
-import type { Read } from "../../../../client/core/index.ts";
-import { rangeOfSelection } from "../../../../client/recipes/index.ts";
-import { selectionOf } from "../../../../client/rollouts/index.ts";
-import { list } from "../../../../client/transfer/index.ts";
 import { namesOf } from "../messages.ts";
-import type { Task } from "../task.ts";
 import type { LeftOut } from "./listing.ts";
-import type { Folder } from "./read.ts";
 
 const TITLES: Readonly<Record<LeftOut["reason"], string>> = {
   ignored: "ignored by Git",
@@ -29,16 +23,6 @@ export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
       return `Left out, ${TITLES[reason]} (${counts}): ${namesOf(paths)}`;
     },
   );
-}
-
-/** The keys whose files are left out. Rejects as `read` does. */
-export async function keptKeys(read: Read, task: Task, folder: Folder): Promise<string[]> {
-  const mayKeep = task.request.prunes || folder.leftOut.length + task.patterns.exclude.length > 0;
-  if (!mayKeep || task.path === undefined) return [];
-  const readKeys: Read = (request) => read({ ...request, keysOnly: true });
-  const { pairs } = await list(readKeys, rangeOfSelection(selectionOf(task.name)));
-  const keys = pairs.map(({ key }) => bytesToAnyText(key));
-  return keys.filter((key) => !isFileRecord(key) && folder.keeps(key));
 }
 
 export function keptAdvice(keys: readonly string[]): Advice | undefined {
