@@ -187,6 +187,17 @@ test("a put between two parts stops the command, and is overwritten only by a co
     });
 });
 
+test("a continuation takes the lease from a key that has its new value already", async (t) => {
+  const { deploy, client, versionsAt } = await start(t);
+  const lease = await client.lease({ ttl: 600 });
+  await client.put("shop/web/e", textOf("new"), { lease });
+  await assert.rejects(deploy("new", afterFirstKeys(kill)));
+  assert.ok(isComplete(await deploy()));
+  await lease.revoke();
+  assert.equal((await client.get("shop/web/e"))?.text, textOf("new"));
+  assert.equal(await versionsAt("shop/"), "new");
+});
+
 test("a rollback between two parts ends the deployment, and reaches the machines", async (t) => {
   const { deploy, client, versionsAt, had, leftovers, revision } = await start(t);
   const before = await revision();

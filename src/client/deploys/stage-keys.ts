@@ -218,7 +218,7 @@ export class StageKeys {
 
   async #checkEnd(subject: Subject): Promise<Stage> {
     const stage = { ...subject.stage, valuesRevision: this.#record!.modRevision };
-    // A policy counts only the deletes of keys that exist, so `previewWrites` has missed the values.
+    // A policy counts only deletes of keys that exist, so `previewWrites` has missed the values.
     const deletes = closingSteps(subject).filter((step) => "requestDeleteRange" in step);
     const refusal = await this.#calls.persist(() =>
       preview(this.#calls, (ask) => commitSteps(ask, deletes)),

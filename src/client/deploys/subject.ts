@@ -59,7 +59,8 @@ export function subjectOf(
 /** What is left to write of a half-written stage. That includes keys that others have written. */
 function restOf(stage: Stage, { wanted, staged }: Changes, { machines }: Request): Subject {
   const isSetting = ({ key }: GuardedFile): boolean => !isProgressRecord(key);
-  const isWritten = (file: GuardedFile): boolean => isSameValue(file.present, file.staged);
+  const isWritten = (file: GuardedFile): boolean =>
+    isSameValue(file.present, file.staged) && !file.hasLease;
   const files = staged.filter(isSetting).filter((file) => !isWritten(file));
   if (machines !== undefined || (wanted && !areSame(wanted.filter(isSetting), files)))
     throw new Refused({ kind: "halfWritten" });

@@ -121,6 +121,8 @@ export interface StagedFile {
   readonly isDelete: boolean;
   /** Undefined if the key does not exist. */
   readonly present: Uint8Array | undefined;
+  /** Whether the key has a lease, which the put will take away. */
+  readonly hasLease?: boolean;
   /** Undefined for a delete, and if somebody has changed or deleted the staged value. */
   readonly staged: Uint8Array | undefined;
 }
@@ -143,6 +145,7 @@ export async function filesOfStage(
       isDelete,
       base: keys.get(key)?.modRevision ?? 0,
       present: keys.get(key)?.value,
+      ...(keys.get(key)?.lease ? { hasLease: true } : {}),
       staged: isStaged ? pair.value : undefined,
     };
   });
