@@ -8,7 +8,7 @@ import { op } from "../../client/sdk/index.ts";
 import { progressRecordOf } from "../../common/base/index.ts";
 import { Logger } from "../../common/observe/index.ts";
 import { inputsOf, type Reading, type Sources } from "./inputs.ts";
-import { openStage } from "./machine-testkit.ts";
+import { Machine, openStage } from "./machine-testkit.ts";
 import type { TemplateOptions } from "./options.ts";
 
 const ROOT = { user: { name: "root", password: "pw" }, timeoutMs: 60_000 };
@@ -140,4 +140,22 @@ test("HOSTNAME is the host's name unless the variable is set", async (t) => {
   assert.deepEqual(envOf(), { HOSTNAME: hostname() });
   process.env["HOSTNAME"] = "web7";
   assert.deepEqual(envOf(), { HOSTNAME: "web7" });
+});
+
+test("a machine goes back from a stage although an earlier one has left the keys half written", async (t) => {
+  const { fixture } = await startFixture(t, {}, { timeoutMs: 60_000 });
+  for (const key of ["shop/a", "shop/b"]) await fixture.client.put(key, "old");
+  const web1 = new Machine(t, fixture);
+  const reload = ["sh", "-c", "{ cat out/a out/b; echo; } >> reloads"];
+  web1.start({ key: undefined, prefix: "shop/", check: undefined, reload });
+  await web1.says("key");
+  await writePart(fixture, "shop/a");
+  const changes = { "shop/a": "next", "shop/b": "next", [progressRecordOf("shop/a")]: null };
+  const stage = await openStage(fixture, changes);
+  await stage.name("web1");
+  await web1.says(/^staged s1/);
+  await stage.giveBack("web1");
+  await web1.says(/returned s1, the keys under "shop\/" are changing in parts/);
+  await until(() => web1.read("reloads").endsWith("nextnext\noldold\n"));
+  assert.doesNotMatch(web1.read("reloads"), /new/);
 });

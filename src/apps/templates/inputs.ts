@@ -46,7 +46,7 @@ export interface Sources {
 
 /** Which keys a reading has, as a report tells it. */
 export interface ReadKeys {
-  /** They have no numbers if the reading has staged values instead of the keys. */
+  /** They have no numbers if the reading has staged values, or the keys are half written. */
   readonly states: FileReport["keys"];
   /** See `PrefixCopy`. */
   readonly sameHistory: AbortSignal;
@@ -59,7 +59,7 @@ export interface ReadKeys {
  */
 export type Reading = {
   readonly demand?: Demand | undefined;
-  /** Set if the reading is `ready`, or if it lacks nothing but keys that do not exist. */
+  /** Set if the reading is `ready`, or if the keys themselves give no file. */
   readonly keys?: ReadKeys;
 } & (
   | {
@@ -173,10 +173,7 @@ export class Inputs {
     const isStale = this.#catalog?.isStale || needed.some((one) => copy.isStale(one));
     if (isLoading || isStale) return { kind: "waiting" };
     const folder = this.#stages.halfWrittenFor(this.#options, copy);
-    if (folder !== undefined) {
-      const cause = `the keys under ${quoteText(folder)}${HALF_WRITTEN}`;
-      return { kind: "lacking", cause, isOutage: true };
-    }
+    if (folder !== undefined) return this.#halfWritten(folder);
     const choice: Choice = takesStages
       ? this.#stages.choose(this.#options, copy)
       : { under: (one) => copy.under(one) };
@@ -199,6 +196,20 @@ export class Inputs {
     const env = names && environmentOf(names);
     const snapshot = { keys, source, services, local: { env, vars, files } };
     return { kind: "ready", snapshot, keys: read, cause, demand };
+  }
+
+  /**
+   * The files stay while keys change in parts. But a stage can fail over keys that an abandoned one
+   * has left half written, and its files must then go back as if there were too few keys.
+   */
+  #halfWritten(folder: string): Reading {
+    const options = this.#options;
+    const copy = this.#keys;
+    const cause = `the keys under ${quoteText(folder)}${HALF_WRITTEN}`;
+    if (!this.#stages.isReturning(folder, copy)) return { kind: "lacking", cause, isOutage: true };
+    const demand = options.stages ? this.#stages.choose(options, copy).demand : undefined;
+    const keys = { states: selectionsOf(options), sameHistory: copy.sameHistory };
+    return { kind: "lacking", cause, keys, demand: demand && { ...demand, addsKeys: false } };
   }
 
   /** Why there are too few keys to write the target; undefined if there are enough. */

@@ -79,8 +79,13 @@ export class Stages {
   halfWrittenFor(entry: TemplateOptions, copy: PrefixCopy): string | undefined {
     if (selectionsOf(entry).length === 0) return undefined;
     const { halfWritten, overlay } = this.#lay(copy);
-    const staged = entry.stages ? overlay.stagedNames.filter((name) => name.endsWith("/")) : [];
-    return halfWritten.find((folder) => !staged.some((name) => folder.startsWith(name)));
+    const staged = entry.stages ? overlay.stagedNames : [];
+    return halfWritten.find((folder) => !staged.some((name) => holds(name, folder)));
+  }
+
+  /** Whether a later stage than the one that has left this folder half written is being undone. */
+  isReturning(folder: string, copy: PrefixCopy): boolean {
+    return this.#lay(copy).overlay.returningNames.some((name) => holds(name, folder));
   }
 
   /** A machine that may not read a record uses the keys, so that a put still reaches it. */
@@ -114,6 +119,10 @@ export class Stages {
     });
   }
 }
+
+/** Whether the stage of this name is about all keys of the folder. */
+const holds = (name: string, folder: string): boolean =>
+  name.endsWith("/") && folder.startsWith(name);
 
 function refusalOf(copy: PrefixCopy, selections: readonly Selection[]): string | undefined {
   const refused = selections.filter((one) => isRefused(copy, one));

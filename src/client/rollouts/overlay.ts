@@ -43,6 +43,8 @@ export interface Overlay {
   demandOn(selections: readonly Selection[]): Demand | undefined;
   /** The names of the stages whose values are laid over the keys. */
   readonly stagedNames: readonly string[];
+  /** The names of the stages that take the machine back, and have written no part. */
+  readonly returningNames: readonly string[];
 }
 
 /** A stage that asks something of the machine, with the changes that the machine follows. */
@@ -81,6 +83,9 @@ export function overlayOf(under: Under, followed: readonly Selection[], machine:
   }
   return {
     stagedNames: used.map(({ stage }) => stage.name),
+    returningNames: assigned
+      .filter(({ stage, kind }) => kind === "returned" && stage.parts?.kind !== "confirmed")
+      .map(({ stage }) => stage.name),
     under(selection) {
       const kept = under(selection).filter(({ name }) => !laid.has(name));
       const keys = new Set(used.flatMap((one) => changesIn(one, [selection])).map((it) => it.key));
