@@ -27,6 +27,7 @@ import {
   TAKEOVER,
 } from "./stored/of-recovery.ts";
 import { REPORTS, STAGES } from "./stored/of-rollouts.ts";
+import { TARGETS } from "./stored/of-targets.ts";
 
 export const PARTS: readonly Part[] = [
   // What was stored opens whole.
@@ -55,6 +56,7 @@ export const PARTS: readonly Part[] = [
   LAST_LISTS,
   REPORTS,
   STAGES,
+  TARGETS,
   // A cluster is upgraded and downgraded while it serves.
   ROLLING,
 ];
