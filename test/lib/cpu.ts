@@ -16,6 +16,12 @@ export function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
 
+/** The same for the children of a process that have ended, and for their children. */
+export function childrenCpuSeconds(pid: number): number {
+  const fields = statFields(pid);
+  return (Number(fields[13]) + Number(fields[14])) / TICKS_PER_SECOND;
+}
+
 /** Whether a thread of a process is running, or waits for a core or the disk. */
 export function isRunnable(pid: number): boolean {
   try {

@@ -19,6 +19,7 @@ export const SYSTEM_PROGRAMS = {
   nginx: "nginx-light",
   prometheus: "prometheus",
   promtool: "prometheus",
+  rsync: "rsync",
   strace: "strace",
   tc: "iproute2",
   vde_switch: "vde-switch",

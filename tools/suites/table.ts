@@ -178,6 +178,7 @@ export const BENCHMARKS: Groups = {
     ["starved", "starved.ts", 3, "root, etcd", "failed calls and latency with too little CPU"],
     ["small", "small.ts", 10, "", "writes and lists with 128 MiB of memory"],
     ["limits", "limits.ts", 3, "root", "100,000 leases; too little memory"],
+    ["folders", "folders/main.ts", 5, "git, rsync", "one changed file among 10,000, beside rsync"],
     ["cpu", "cpu.ts", 4, "git", "puts, lists and a start, --against a commit"],
   ]),
 };
