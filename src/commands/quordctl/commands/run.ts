@@ -174,7 +174,8 @@ async function readVariables(
     revision = listing.revision;
     if (listing.pairs.some(({ key }) => isProgressRecord(bytesToKey(key)))) {
       const what = `a deployment in parts has changed only some keys under ${quoteBytes(folder)}`;
-      throw new Exit(EXIT.error, `${what}: wait for it, or finish it with deploy --continue`);
+      const ways = "wait for it, finish it with deploy --continue, or deploy again";
+      throw new Exit(EXIT.error, `${what}: ${ways}`);
     }
     states.push(stateOf({ prefix: bytesToAnyText(folder) }, listing.pairs));
     const entries = entriesOf(folder, listing.pairs);
