@@ -48,8 +48,8 @@ export function mayGive(permissions: Permissions | undefined): Permissions | und
 }
 
 /**
- * An old state without the user or group that this agent cannot give it again, so that no undo fails
- * for good. The mode reveals nothing to the agent's own group that the agent could not read.
+ * An old state without the user or group that this agent cannot give it again, so that no undo
+ * fails for good. The mode reveals nothing to the agent's own group that the agent could not read.
  */
 export function restorable(state: FileState): FileState {
   const self = process.geteuid?.() ?? 0;

@@ -94,9 +94,9 @@ export class Scanner {
   /**
    * In a large folder, calls `take` for each file that has been read before, with its present stats.
    *
-   * These calls are synchronous, which takes a third of the CPU time, and a tenth on a busy machine.
-   * They do not stall the agent, provided that the kernel still has the inodes which it gave a moment
-   * ago, and that no server is asked. So only folders on the target's local file system count.
+   * These calls are synchronous, which takes a third of the CPU time, and less on a busy machine.
+   * They do not stall the agent, provided that the kernel still has the inodes which it has just
+   * given, and that no server is asked. So only folders on the target's local file system count.
    */
   async #eachKnown(
     place: Place,
