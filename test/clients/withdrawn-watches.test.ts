@@ -185,7 +185,7 @@ test("behind etcd's proxy, an ended watch shows no future revision", NEEDS_ETCD,
   await stream.create({ key: bytes("secret"), rangeEnd: bytes("secret\0") });
   await root.users.delete("old");
   await until(() => ends().length >= 2);
-  for (const { header } of ends()) assert.equal(Number(header.revision ?? 0), 0);
+  for (const { header } of ends()) assert.equal(Number(header?.revision ?? 0), 0);
 });
 
 test("watches over JSON and WebSocket get the denial, and no later value", async (t) => {
