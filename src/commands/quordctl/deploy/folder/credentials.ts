@@ -63,5 +63,9 @@ export function findCredentials(credentials: Credentials, real: string, file: Bu
 
 /** Whether a line such as `ETCDCTL_USER="ci:secret"` has `word` as its value's end. */
 function endsIn(line: string, word: string): boolean {
-  return new RegExp(`[=:\\s"']${RegExp.escape(word)}(?:["'\\s]|$)`).test(line);
+  for (let at = line.indexOf(word, 1); at > 0; at = line.indexOf(word, at + 1)) {
+    const after = line[at + word.length] ?? " ";
+    if (/[=:\s"']/.test(line[at - 1]!) && /["'\s]/.test(after)) return true;
+  }
+  return false;
 }
