@@ -191,6 +191,10 @@ await bundleWith({
   entryPoints: ["src/server/schemas/schema-thread.ts"],
   outfile: "dist/schema-thread.cjs",
 });
+await bundleWith({
+  entryPoints: ["src/apps/targets/links-thread.ts"],
+  outfile: "dist/links-thread.cjs",
+});
 await bundleWith({ entryPoints: ["src/apps/console/index.ts"], outfile: "dist/console.cjs" });
 await bundleWith({
   entryPoints: ["src/apps/console/jobs/console-thread.ts"],

@@ -31,7 +31,9 @@ const consoleFiles = (): string[] => [
   ...globSync("console/**/*.*", { cwd: join(import.meta.dirname, "../../dist") }),
 ];
 
-const ASSETS = ["quord.cjs", "quord.cache", "bcrypt-thread.cjs", "schema-thread.cjs", "re2js.cjs"];
+/** The server's executable has these files of `dist/` as they are. */
+const PLAIN_ASSETS = ["bcrypt-thread.cjs", "schema-thread.cjs", "links-thread.cjs", "re2js.cjs"];
+const ASSETS = ["quord.cjs", "quord.cache", ...PLAIN_ASSETS];
 const SERVER = {
   main: "server.cjs",
   execArgv: SERVER_FLAGS,
@@ -80,11 +82,10 @@ function writeScripts(): string {
     "server.cjs": outputFiles[0]!.text,
     "quord.cjs": `(function(require,__filename,__dirname){\n${bundle}\n})`,
     "quord.cache": "",
-    "bcrypt-thread.cjs": ownFile("../../dist/bcrypt-thread.cjs"),
-    "schema-thread.cjs": ownFile("../../dist/schema-thread.cjs"),
-    "re2js.cjs": ownFile("../../dist/re2js.cjs"),
     "tools.cjs": ownFile("../../dist/snapshot/tools.cjs"),
-    ...Object.fromEntries(consoleFiles().map((name) => [name, ownFile(`../../dist/${name}`)])),
+    ...Object.fromEntries(
+      [...PLAIN_ASSETS, ...consoleFiles()].map((name) => [name, ownFile(`../../dist/${name}`)]),
+    ),
   });
 }
 

@@ -6,11 +6,12 @@
  * that way admits the users whom its original admits, and has a link to each other name in the
  * original. So `include mime.types` and `../ssl` work, also for a check of another user.
  */
-import type { Dirent } from "node:fs";
 import * as fs from "node:fs/promises";
 import { basename, dirname, join, parse, relative, sep } from "node:path";
 import { ifMissing, inBatches, removeAll } from "./calls.ts";
 import type { Patch } from "./file-state.ts";
+import type { Links } from "./links-thread.ts";
+import { areMany, linkInThread, removeInThread } from "./links.ts";
 import { applyPatch } from "./patch.ts";
 import { NEW_FOLDER, SETGID } from "./permissions.ts";
 import { followLinks, type Place } from "./place.ts";
@@ -37,7 +38,11 @@ export async function makeCheckCopy(
 ): Promise<CheckCopy> {
   // Nobody else may enter before each file within has its final mode.
   const top = await fs.mkdtemp(join(await fs.realpath(await state.make()), "check-"));
-  const remove = (): Promise<void> => removeAll(top);
+  const files: Links[] = [];
+  const remove = async (): Promise<void> => {
+    if (areMany(files)) await removeInThread(top);
+    await removeAll(top);
+  };
   try {
     const base = join(top, "root");
     // Validators go by the ending of the target, which the file behind a link may lack.
@@ -47,7 +52,8 @@ export async function makeCheckCopy(
     const root = copyOf(place.root, base);
     if (fileName === undefined) {
       const skipped = await fs.realpath(await state.dir());
-      await mirror({ root: place.root, skipped }, place.root, root).catch(ifMissing);
+      await mirror({ root: place.root, skipped, files }, place.root, root).catch(ifMissing);
+      await linkOrCopy(areMany(files) ? await linkInThread(files) : files);
     }
     await applyPatch({ root, fileName }, patch, { isDurable: false });
     await fs.chmod(top, STATE_MODE);
@@ -80,29 +86,46 @@ async function copyWayTo(path: string, base: string, neighboursMax: number): Pro
 interface Original {
   readonly root: string;
   readonly skipped: string;
+  /** Collects the regular files of each folder. */
+  readonly files: Links[];
 }
 
-/** Files become hard links if they can. Those keep their owners and modes, and take no space. */
+/** Copies the folders and the symbolic links. */
 async function mirror(original: Original, folder: string, copy: string): Promise<void> {
   const all = await fs.readdir(folder, { withFileTypes: true });
   await fs.mkdir(copy, { mode: 0o700 });
   // Only root may read `lost+found`, which a mounted volume has.
   const skipped = dirname(original.skipped) === folder ? basename(original.skipped) : undefined;
   const entries = all.filter(({ name }) => name !== "lost+found" && name !== skipped);
+  const names = entries.filter((entry) => entry.isFile()).map(({ name }) => name);
+  original.files.push({ from: folder, to: copy, names });
+  const links = entries.filter((entry) => entry.isSymbolicLink());
   // An editor or the program may have removed a temporary file since the listing.
-  await inBatches(entries, (it) => mirrorFile(original, it, join(copy, it.name)).catch(ifMissing));
+  await inBatches(links, ({ name }) =>
+    linkForCopy(original.root, join(folder, name))
+      .then((text) => fs.symlink(text, join(copy, name)))
+      .catch(ifMissing),
+  );
   for (const { name } of entries.filter((entry) => entry.isDirectory()))
     await mirror(original, join(folder, name), join(copy, name)).catch(ifMissing);
   await fs.chmod(copy, (await shareLike(folder, copy)) | 0o700);
 }
 
-async function mirrorFile({ root }: Original, entry: Dirent, to: string): Promise<void> {
-  const from = join(entry.parentPath, entry.name);
-  if (entry.isFile()) await fs.link(from, to).catch(() => copyFile(from, to));
-  else if (entry.isSymbolicLink()) await fs.symlink(await linkForCopy(root, from), to);
+/** Files become hard links if they can. Those keep their owners and modes, and take no space. */
+async function linkOrCopy(all: readonly Links[]): Promise<void> {
+  for (const { from, to, names } of all) {
+    await inBatches(names, (name) =>
+      fs
+        .link(join(from, name), join(to, name))
+        .catch(() => copyFile(join(from, name), join(to, name)))
+        .catch(ifMissing),
+    );
+  }
 }
 
 async function copyFile(from: string, to: string): Promise<void> {
+  // A thread that has failed may have made the link, and the copy would then empty the original.
+  await fs.rm(to, { force: true });
   await fs.copyFile(from, to);
   await fs.chmod(to, (await shareLike(from, to)) & 0o777);
 }

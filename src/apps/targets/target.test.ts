@@ -226,6 +226,16 @@ test("after a check of a large folder, an edit that keeps the size and the time 
   assert.equal(await disk.target.isIntact(), false);
 });
 
+test("the check of a large folder sees all its files, and leaves no copy", async () => {
+  const tree = Object.fromEntries(Array.from({ length: 1_200 }, (_, i) => [`${i % 3}/${i}`, "1"]));
+  const disk = new Disk({ ...tree, link: "-> 0/0" });
+  const wanted = { ...tree, "0/0": "2", link: "-> 0/0" };
+  const check = async (path: string) => void assert.deepEqual(listingOf(path), wanted);
+  assert.equal(await disk.put({ ...tree, "0/0": "2" }, { check }), true);
+  assert.deepEqual(disk.listing, wanted);
+  assert.deepEqual(fs.readdirSync(await disk.target.state.pathOf()), ["manifest", "reload"]);
+});
+
 test("no file is removed by a manifest that cannot be trusted", async () => {
   const disk = new Disk({ "../victim": "kept" });
   await disk.put({ a: "1" });
