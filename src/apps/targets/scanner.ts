@@ -112,15 +112,19 @@ export class Scanner {
       if (this.#seen.get(name)?.stamp)
         byFolder.getOrInsertComputed(parentOf(name), () => []).push(name);
     });
-    for (const [folder, files] of byFolder) {
+    await inBatches([...byFolder.keys()], async (folder) => {
       const isFolder = (await look(folder)).kind === "folder";
-      if (!isFolder || this.#seen.get(folder)?.dev !== this.#seen.get(ROOT)?.dev) continue;
-      await eachInSlices(files, (name) => {
+      if (!isFolder || this.#seen.get(folder)?.dev !== this.#seen.get(ROOT)?.dev)
+        byFolder.delete(folder);
+    });
+    await eachInSlices(
+      byFolder.values().flatMap((files) => files),
+      (name) => {
         const seen = this.#seen.get(name);
         const stats = statsNow(`${place.root}/${name}`);
         if (seen?.stamp && stats) take(name, seen, stats);
-      });
-    }
+      },
+    );
   }
 
   async #stateOf(place: Place, name: string, expected: Tree | undefined): Promise<FileState> {
