@@ -85,6 +85,7 @@ const WITH_PROGRAMS: readonly string[] = [
 
 /** These files have large inputs, many seeds, or many servers within their own process. */
 const WITH_MUCH_WORK: readonly string[] = [
+  "src/apps/targets/group.test.ts",
   "src/client/sdk/services/workers.test.ts",
   "src/consensus/member/checks/state-comparer.test.ts",
   "src/consensus/member/health/roles.test.ts",

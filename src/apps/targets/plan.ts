@@ -160,8 +160,10 @@ class Planner {
 
   #oldFile(name: string, { isExecutable }: Pick<TreeFile, "isExecutable">): OldFile {
     const { manifest, disk } = this.#now;
-    const wasExecutable = isExecutableOwn(manifest.own.get(name));
     const { own, state = ABSENT } = manifest.unstaged.get(name) ?? {};
+    const current = manifest.own.get(name);
+    // A file that a stage has removed comes back with its earlier permissions.
+    const wasExecutable = isExecutableOwn(current?.kind === "file" ? current : own);
     // When a stage has changed the executable bits and is undone, the exact mode comes back.
     const isUndone = wasExecutable !== isExecutable && isExecutableOwn(own) === isExecutable;
     if (isUndone && state.kind === "file") return { permissions: state.permissions, isExecutable };

@@ -67,6 +67,14 @@ describe("modes", () => {
     assert.equal(disk.modeOf("run"), 0o755);
   });
 
+  test("lose the bit if a stage has removed the file, and it returns without", async () => {
+    const disk = new Disk();
+    await disk.put({ run: "#!1" });
+    await disk.put({}, { isStaged: true });
+    await disk.put({ run: "1" });
+    assert.equal(disk.modeOf("run"), 0o600);
+  });
+
   test("come from the last pattern that matches", async () => {
     const modes = Object.entries({ "*": 0o644, "tls/": 0o600, "*.crt": 0o640 }).map(
       ([pattern, mode]) => ({ matches: matcherOf([pattern]), mode }),
