@@ -63,6 +63,8 @@ export const browserScenarios: Scenarios = {
     await editRow(page, "one", "two");
     await button(page, "Review and save").click();
     await button(page, "Save all").click();
+    // Until the dialog closes, the row shows the unsaved edit, and has the old revision.
+    await page.getByRole("dialog").waitFor({ state: "detached" });
     await button(page, "two").waitFor();
     await editRow(page, "two", "three");
     await button(page, "Review and save").click();
